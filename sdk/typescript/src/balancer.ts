@@ -3,6 +3,7 @@
 // Behind one URL, each request may reach another member, so an answer proves nothing about the other
 // requests. If a request is overdue, a probe follows it on another connection, and asks the cluster
 // whether a member is silent. Only then is the request sent again: a slow cluster gets no copies.
+import { Cancellation } from "./http.js";
 import { runtime, sleep, type Timer } from "./runtime.js";
 import { dismiss, graceMs, type Latency, mostPatienceMs, SilenceError, type WaitOptions } from "./watchdog.js";
 
@@ -13,13 +14,13 @@ const maxProbesWithLookup = 2;
 
 export interface Balancer {
   /** Returns how many members are silent, or nothing if the probe has failed. It does not throw. */
-  countSilent(controller: AbortController): Promise<number | undefined>;
+  countSilent(cancellation: Cancellation): Promise<number | undefined>;
   /** Reports whether a request may have to wait for a name server. */
   needsLookup(): boolean;
 }
 
 interface Wait extends WaitOptions {
-  request: AbortController;
+  request: Cancellation;
   /** From this time on, the request may be abandoned. */
   resendAt: number;
 }
@@ -30,7 +31,7 @@ export class BalancerWatchdog {
   readonly #latency: Latency;
   readonly #overdue = new Set<Wait>();
   /** The probes since the last answer to a probe. */
-  readonly #probes: AbortController[] = [];
+  readonly #probes: Cancellation[] = [];
   #probedAt = -Infinity;
 
   constructor(balancer: Balancer, latency: Latency) {
@@ -39,7 +40,7 @@ export class BalancerWatchdog {
   }
 
   /** Returns the answer, or aborts its request with a SilenceError. */
-  async wait<T>(answer: Promise<T>, request: AbortController, { heartbeatMs = 0, resends = 0, onOvertaken }: WaitOptions): Promise<T> {
+  async wait<T>(answer: Promise<T>, request: Cancellation, { heartbeatMs = 0, resends = 0, onOvertaken }: WaitOptions): Promise<T> {
     const begun = runtime.now();
     const patienceMs = this.#latency.patienceMs(heartbeatMs);
     const backoffMs = resends < maxResends ? this.#latency.leastPatienceMs * 2 ** resends : Infinity;
@@ -49,7 +50,7 @@ export class BalancerWatchdog {
       void this.#probe();
       timer = runtime.setTimeout(check, this.#latency.bounded((runtime.now() - begun - heartbeatMs) / 4));
     };
-    let timer: Timer = runtime.setTimeout(check, patienceMs);
+    let timer: Timer = runtime.setLimit(check, patienceMs);
     try {
       const result = await answer;
       // Answers that waited for an election must not delay the search for stuck requests.
@@ -66,10 +67,10 @@ export class BalancerWatchdog {
     const unanswered = this.#probes.length;
     const pauseMs = Math.min((Math.max(unanswered, 1) * this.#latency.leastPatienceMs) / 2, mostPatienceMs);
     if (runtime.now() < this.#probedAt + pauseMs || (unanswered >= maxProbesWithLookup && this.#balancer.needsLookup())) return;
-    const [earlier, controller] = [[...this.#overdue], new AbortController()];
+    const [earlier, cancellation] = [[...this.#overdue], new Cancellation()];
     this.#probedAt = runtime.now();
-    this.#probes.push(controller);
-    const silent = await this.#balancer.countSilent(controller);
+    this.#probes.push(cancellation);
+    const silent = await this.#balancer.countSilent(cancellation);
     if (silent === undefined) return;
     dismiss(this.#probes.splice(0));
     await sleep(graceMs);

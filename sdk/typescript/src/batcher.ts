@@ -11,8 +11,10 @@
 // A change counts as sent from the moment it is packed. If its time ends before that, it is never
 // sent. The batcher does not retry: see Call.
 import { Backlog, type Entry, overloaded, wasServed } from "./backlog.js";
+import { clusterLeft } from "./cluster.js";
 import { isFragile } from "./encode.js";
 import type { Applied, BatchAnswer } from "./generated/types.js";
+import type { HttpResponse } from "./http.js";
 import { type Members, problemOf, type Reply, type Request, type SendOptions } from "./members.js";
 import type { Try } from "./retry.js";
 import { runtime, sleep } from "./runtime.js";
@@ -73,7 +75,7 @@ export class Batcher {
   /** Makes one try, which ends within its `leftMs`. After `signal`, it is not sent. */
   send(request: Request, thisTry: Try, signal?: AbortSignal): Promise<Reply> {
     return new Promise((resolve) => {
-      const timeout = runtime.setTimeout(() => {
+      const timeout = runtime.setLimit(() => {
         if (waiting.entry) this.#queue.shed(waiting.entry);
         settle(waiting.entry ? { error: overloaded, sent: false } : { error: new Error("no answer in time"), sent: true });
       }, thisTry.leftMs);
@@ -129,7 +131,7 @@ export class Batcher {
     const leastWaitMs = Math.min(this.#window.leastWaitMs, changes.at(-1)!.thisTry.leftMs);
     const options = { waitMs: Math.max(waitMs, leastWaitMs), onOvertaken: () => become("overtaken") };
     const needsBatch = changes.length > 1 || changes.some(({ request }) => isFragile(request.path)); // its paths are in the body
-    await (needsBatch ? this.#sendBatch(changes, options) : this.#sendSingly(changes, options.onOvertaken));
+    await (needsBatch ? this.#sendBatch(changes, options) : this.#sendSingly(changes[0]!, options.onOvertaken));
 
     const served = changes.filter(({ reply }) => wasServed(reply?.status)).length;
     this.#queue.noteAnswers(served);
@@ -150,29 +152,31 @@ export class Batcher {
 
   #pack(most: number): Waiting[] {
     const mostWeight = runtime.setImmediate ? this.#window.size / usualInFlight : Infinity;
+    const isAlone = this.#queue.size === 1; // it needs no JSON for a batch
     let [characters, weight] = [0, 0];
     const changes = this.#queue.take(this.#changesInFlight, (change, taken) => {
-      characters += jsonOf(change).length + 1;
+      if (!isAlone) characters += jsonOf(change).length + 1;
       weight += weightOf(change);
       return taken === 0 || (taken < most && weight <= mostWeight && characters <= maxCharacters);
     });
     for (const change of changes) {
       change.entry = undefined;
       if (change.signal?.aborted) change.settle({ error: new Error("given up"), sent: false });
+      else if (this.#members.hasLeft(change.thisTry.cluster)) change.settle({ error: clusterLeft, sent: false });
     }
     return changes.filter(({ reply }) => !reply);
   }
 
-  async #sendSingly(changes: Waiting[], onOvertaken: () => void): Promise<void> {
-    const send = ({ request, thisTry, settle }: Waiting) => this.#members.send(request, { ...thisTry, onOvertaken }, readApplied).then(settle);
-    await Promise.all(changes.map(send));
+  async #sendSingly({ request, thisTry, settle }: Waiting, onOvertaken: () => void): Promise<void> {
+    const { waitMs, resends, cluster } = thisTry;
+    settle(await this.#members.send(request, { waitMs, resends, cluster, onOvertaken }, readApplied));
   }
 
   async #sendBatch(changes: Waiting[], options: SendOptions): Promise<void> {
     const body = `{"requests":[${changes.map(jsonOf).join(",")}]}`;
     const resends = Math.max(...changes.map(({ thisTry }) => thisTry.resends));
-    const read = (response: Response) => readAnswers(response, changes.length);
-    const reply = await this.#members.send({ path: "/v1/batch", body }, { ...options, resends }, read);
+    const read = (response: HttpResponse) => readAnswers(response, changes.length);
+    const reply = await this.#members.send({ path: "/v1/batch", body }, { ...options, resends, cluster: changes[0]!.thisTry.cluster }, read);
     if (reply.status === 200) {
       const { member } = reply;
       const answers = reply.body as BatchAnswer["answers"];
@@ -197,14 +201,14 @@ function isBusy(reply: Reply | undefined): boolean {
   return reply?.status === 429 && problemOf(reply).code === "busy";
 }
 
-async function readApplied(response: Response): Promise<Applied> {
-  const applied = (await response.json()) as Applied;
+function readApplied({ text }: HttpResponse): Applied {
+  const applied = JSON.parse(text) as Applied;
   if (typeof applied.operation !== "string") throw new Error("the answer is not Ballast's");
   return applied;
 }
 
-async function readAnswers(response: Response, count: number): Promise<BatchAnswer["answers"]> {
-  const { answers } = (await response.json()) as Partial<BatchAnswer>;
+function readAnswers({ text }: HttpResponse, count: number): BatchAnswer["answers"] {
+  const { answers } = JSON.parse(text) as Partial<BatchAnswer>;
   if (answers?.length !== count) throw new Error("the answer is not Ballast's");
   return answers;
 }

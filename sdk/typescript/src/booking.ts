@@ -2,55 +2,47 @@
 import { placesOf, readAmount, round, type Rounding } from "./amount.js";
 import { captureOrDebit } from "./capture.js";
 import { type Bill, type Booked, derivedId, isCapture } from "./charge.js";
+import type { Cluster } from "./cluster.js";
 import { sendWhenDue } from "./early.js";
-import { InvalidRequestError, RefusedError } from "./errors.js";
-import { HoldReservedError, InsufficientFundsError } from "./generated/refusals.js";
+import { InvalidRequestError } from "./errors.js";
+import { InsufficientFundsError } from "./generated/refusals.js";
 import type { Routes } from "./generated/routes.js";
 import type { AppliedAmount } from "./generated/types.js";
-import type { ChangeOptions } from "./transport.js";
-import { warn } from "./warn.js";
 
-/** Books as much as a debt limit covers and the ledger can count. It throws refusals and failures. */
-export async function book(routes: Routes, bill: Bill): Promise<Booked> {
-  if (isCapture(bill)) return { cost: bill.amount, applied: await captureOrDebit(routes, bill) };
-  if (bill.rounding) return bookExactly(routes, await rounded(routes, bill, bill.rounding));
-  try {
-    return await bookExactly(routes, bill);
-  } catch (error) {
-    if (!(error instanceof InvalidRequestError && error.field === "amount")) throw error;
-    const whole = await rounded(routes, bill, "down");
-    if (readAmount(whole.amount) === readAmount(bill.amount)) throw error;
-    const { applied } = await bookExactly(routes, whole);
-    return { cost: bill.amount, applied, error: tooManyPlaces(bill, applied.amount) };
-  }
+/** Reports whether the ledger cannot count a cost. */
+export function isWrongCost(error: unknown): error is InvalidRequestError {
+  return error instanceof InvalidRequestError && error.field === "amount";
 }
 
-async function rounded(routes: Routes, bill: Bill, rounding: Rounding): Promise<Bill> {
-  const { scale } = await routes.getAccount(bill.account);
+/** Books as much as a debt limit covers. It throws refusals and failures. */
+export async function book(routes: Routes, cluster: Cluster, bill: Bill): Promise<Booked> {
+  if (isCapture(bill)) return { cost: bill.amount, applied: await captureOrDebit(routes, bill) };
+  if (!bill.rounding) return charge(routes, bill);
+  const booked = await charge(routes, await rounded(routes, cluster, bill, bill.rounding));
+  return { ...booked, cost: round(booked.cost, placesOf(booked.applied.amount), "down") };
+}
+
+/** Books what the ledger can count of a wrong cost that no caller can correct. */
+export async function bookWholeUnits(routes: Routes, cluster: Cluster, bill: Bill, error: InvalidRequestError): Promise<Booked> {
+  if (isCapture(bill) || bill.rounding) throw error;
+  const whole = await rounded(routes, cluster, bill, "down");
+  if (readAmount(whole.amount) === readAmount(bill.amount)) throw error;
+  const { applied } = await charge(routes, whole);
+  return { cost: bill.amount, applied, error: tooManyPlaces(bill, applied.amount) };
+}
+
+async function rounded(routes: Routes, cluster: Cluster, bill: Bill, rounding: Rounding): Promise<Bill> {
+  if (!/\.0*[1-9]/.test(bill.amount)) return { ...bill, amount: round(bill.amount, 0, rounding) };
+  const scale = cluster.scaleOf(bill.account) ?? (await routes.getAccount(bill.account)).scale;
+  cluster.noteScale(bill.account, scale);
   return { ...bill, amount: round(bill.amount, scale, rounding) };
 }
 
-async function bookExactly(routes: Routes, bill: Bill): Promise<Booked> {
-  try {
-    return await charge(routes, bill);
-  } catch (error) {
-    // Cluster version 12 refuses a hold with no_grants, but only while the hold is open.
-    if (!(error instanceof HoldReservedError) || bill.hold !== "made") throw error;
-  }
-  warn(`Charging a hold with no_grants needs cluster version 13. ${bill.id} is voided, and grants may pay.`);
-  await routes.voidHold(bill.id, bill.details).catch((error: unknown) => {
-    if (!(error instanceof RefusedError)) throw error;
-  });
-  return charge(routes, bill, { retry_refused: true });
-}
-
-async function charge(routes: Routes, bill: Bill, options?: ChangeOptions): Promise<Booked> {
+async function charge(routes: Routes, bill: Bill): Promise<Booked> {
   const cost = readAmount(bill.amount);
   // With a hold, the cluster derives the same id, which traces and errors should show.
   const names = bill.hold === "none" ? { id: bill.id } : { hold: bill.id, id: derivedId(bill.id, cost > 0n ? "/charge" : "/no-charge") };
-  const applied = await sendWhenDue(routes, (attempt) =>
-    routes.createCharge(bill.account, bill.amount, { ...bill.details, ...names, ...options, ...attempt }),
-  );
+  const applied = await sendWhenDue(routes, (attempt) => routes.createCharge(bill.account, bill.amount, { ...bill.details, ...names, ...attempt }));
   return { cost: bill.amount, applied, error: readAmount(applied.amount) < cost ? shortage(bill, applied) : undefined };
 }
 
@@ -60,6 +52,13 @@ function shortage({ account, amount }: Bill, { amount: available, operation, att
   const advice = "The rest is written off. To collect such costs in future, raise or remove the debt limit.";
   const detail = `The account ${account} could pay ${available} of ${asked}. ${advice}`;
   return new InsufficientFundsError({ code: "insufficient_funds", status: 422, detail, operation, attempt, account, asked, available });
+}
+
+/** Returns the error for a wrong cost of which nothing is booked. */
+export function costToCorrect({ id, amount }: Bill, cause: InvalidRequestError): InvalidRequestError {
+  const advice = 'Call again with a cost that the ledger can count. To round decimal places, pass { rounding: "up" } or { rounding: "down" }.';
+  const detail = `Nothing was charged, because the cost ${amount} is invalid (${cause.message}). ${advice}`;
+  return new InvalidRequestError({ code: "invalid", status: 400, field: "amount", detail, operation: id }, { cause });
 }
 
 function tooManyPlaces({ id, amount }: Bill, booked: string): InvalidRequestError {

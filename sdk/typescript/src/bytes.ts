@@ -1,16 +1,14 @@
 // Text as bytes and bytes as text, without Node's Buffer.
 
+const encoder = new TextEncoder();
+
 export function utf8(text: string): Uint8Array {
-  return new TextEncoder().encode(text);
+  return encoder.encode(text);
 }
 
-/** Returns a character for each byte, as headers and btoa take it. */
-export function latin1(bytes: Uint8Array): string {
-  return String.fromCharCode(...bytes);
-}
-
-export function hex(bytes: Uint8Array): string {
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+/** Returns a character for each byte of a text in UTF-8, as a header takes it. */
+export function asBytes(text: string): string {
+  return /^[ -~]*$/.test(text) ? text : text.replace(/[^ -~]{1,1000}/gu, (part) => String.fromCharCode(...utf8(part)));
 }
 
 export function concat(first: Uint8Array, second: Uint8Array): Uint8Array {

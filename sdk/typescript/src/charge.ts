@@ -1,14 +1,14 @@
 // A charge for delivered work: what is kept of it, and what its caller is told.
 import { placesOf, readAmount, type Rounding, writeAmount } from "./amount.js";
-import { hex, utf8 } from "./bytes.js";
-import { checkId, encodeBody, maxIdBytes } from "./encode.js";
-import { type BallastError, InvalidRequestError, PendingChargeError } from "./errors.js";
+import { utf8 } from "./bytes.js";
+import { checkId, encodeBody, fitsId } from "./encode.js";
+import { type BallastError, PendingChargeError } from "./errors.js";
 import type { CaptureHoldOptions, DebitOptions } from "./generated/routes.js";
 import type { Applied, AppliedAmount, Effect } from "./generated/types.js";
 import { runtime } from "./runtime.js";
 
 export interface HoldChargeOptions {
-  /** How to round a cost that has more decimal places than the ledger. Default: such a cost throws. */
+  /** How to round a cost that has more decimal places than the ledger. Default: such a cost throws, and nothing is charged. */
   rounding?: Rounding;
 }
 
@@ -46,7 +46,7 @@ export interface Charge {
 export const adoptAfterMs = 5000;
 
 /** The version of a bill's JSON. Version 1 is read too: it has no rounding, and every hold's bill has a capture. */
-export const version = 2;
+const version = 2;
 
 const holdStates = ["made", "maybe", "voided", "none", "refund"] as const;
 
@@ -97,9 +97,14 @@ export function outcome(bill: Bill, how?: Partial<Charge>): Charge {
     ...(code !== undefined && { code }),
     ...(event_time !== undefined && { event_time }),
     ...(charge !== undefined && { refundOf: charge }),
-    ...(how?.pending && { request: JSON.stringify({ version, ...bill }) }),
+    ...(how?.pending && { request: writeBill(bill) }),
     ...how,
   };
+}
+
+/** Returns a charge's `request`, or with further fields a file's content. */
+export function writeBill(bill: Bill, fields?: object): string {
+  return encodeBody({ version, ...bill, ...fields });
 }
 
 /** Reads a file's content or a charge's `request`. It throws for other text. */
@@ -128,12 +133,6 @@ export function throwIfUnsaved(charge: Charge): Charge {
   return charge;
 }
 
-/** Throws also for a cost that the ledger cannot count, which is a mistake in the caller's program. */
-export function throwForCaller(charge: Charge): Charge {
-  if (charge.error instanceof InvalidRequestError && charge.error.field === "amount") throw charge.error;
-  return throwIfUnsaved(charge);
-}
-
 /** Returns the part of a Charge that passes on the effect of its operation. */
 export function effectOf({ effect }: Applied): Pick<Charge, "effect"> {
   return effect ? { effect } : {};
@@ -145,9 +144,9 @@ export function costOf({ hold, amount }: Bill): string {
 }
 
 export function hashOf(id: string): string {
-  return hex(runtime.sha256(utf8(id)));
+  return runtime.sha256(utf8(id)).toHex();
 }
 
 export function derivedId(id: string, suffix: string): string {
-  return (utf8(id + suffix).length <= maxIdBytes ? id : hashOf(id)) + suffix;
+  return (fitsId(id + suffix) ? id : hashOf(id)) + suffix;
 }

@@ -1,11 +1,11 @@
 import { readAmount } from "./amount.js";
-import { type Bill, type Charge, type ChargeOptions, checkRounding, outcome, readBill, throwForCaller, throwIfUnsaved } from "./charge.js";
+import { type Bill, type Charge, type ChargeOptions, checkRounding, outcome, readBill, throwIfUnsaved } from "./charge.js";
 import { checkId, newId, optionsObject } from "./encode.js";
 import { type LeaseTopUpsOptions, Routes, type SetTopUpPolicyOptions } from "./generated/routes.js";
 import type { AppliedSetting, TopUpRecord } from "./generated/types.js";
 import { type Hold, type HoldOptions, withHold } from "./hold.js";
 import type { Fallbacks } from "./fallbacks.js";
-import { Members } from "./members.js";
+import { devUrl, Members } from "./members.js";
 import { type Meter, type MeterOptions, OpenMeter } from "./meter.js";
 import { PricedHint } from "./priced-hint.js";
 import { type ChargeStats, Queue, type QueueOptions } from "./queue.js";
@@ -34,7 +34,6 @@ export interface BallastOptions extends QueueOptions {
 const queueOptionNames = ["chargesDir", "maxPending", "onUncharged", "billLater"];
 const optionNames = ["url", "token", "tokenFile", "allowPlaintext", "timeoutMs", "aroundCall", ...queueOptionNames];
 const defaultTimeoutMs = isWorker ? workerTimeoutMs : 30_000;
-const devUrl = "http://127.0.0.1:7431,http://127.0.0.1:7432,http://127.0.0.1:7433";
 const longestTimerMs = 2 ** 31 - 1;
 
 /** A client of one cluster. Make one and share it: its concurrent changes share requests. */
@@ -53,14 +52,16 @@ export class Ballast extends Routes {
     const members = new Members(url, tokenOf(token, tokenFile), timeoutMs);
     const { allowPlaintext = variable("BALLAST_ALLOW_PLAINTEXT") === "1" } = options;
     if (allowPlaintext !== true) members.refuseIfExposed(); // a text such as "false" from a configuration must not allow it
-    super(new Transport(members, timeoutMs, aroundCall, options.billLater !== undefined));
-    this.#queue = new Queue(this, members.urls, options);
+    const transport = new Transport(members, timeoutMs, aroundCall, options.billLater !== undefined);
+    super(transport);
+    this.#queue = new Queue(this, transport, members, options);
     this.#fallbacks = members.fallbacks;
   }
 
   /**
    * Sets an amount aside, runs `work`, and returns its result. The hold is extended while the work
    * runs. It is voided if the work throws, or ends without a charge or a capture.
+   * If the work throws its own PendingChargeError, the client sends that charge no more.
    *
    * @example
    * await ballast.hold("alice", "1.00", async (hold) => {
@@ -95,10 +96,10 @@ export class Ballast extends Routes {
     const bill = billOf(account, cost, optionsObject(options) ?? {});
     if (readAmount(cost) === 0n) return bill.hold === "none" ? outcome(bill) : outlastRequest(this.#queue.release(bill));
     this.#queue.admit();
-    return throwForCaller(await this.#queue.send(this.#queue.keep(bill)));
+    return this.#queue.sendOrThrow(this.#queue.keep(bill, this.#queue.cluster, true));
   }
 
-  /** Sends the `request` of a pending charge, as `charge` would. The job is booked only once. */
+  /** Sends the `request` of a pending charge, or the content of its file, to this client's cluster. The job is booked only once. */
   async repeatCharge(request: string): Promise<Charge> {
     if (!request) {
       throw new TypeError(
@@ -133,7 +134,7 @@ export class Ballast extends Routes {
     const details = { reference, code, charge: checkId(charge) };
     this.#queue.admit();
     const bill: Bill = { id: checkId(id), account: "", amount: amount ?? "0", hold: "refund", details, capture: {} };
-    return throwForCaller(await this.#queue.send(this.#queue.keep(bill)));
+    return this.#queue.sendOrThrow(this.#queue.keep(bill, this.#queue.cluster, true));
   }
 
   /**

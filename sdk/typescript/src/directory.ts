@@ -1,11 +1,13 @@
 // Keeps bills in files, so that they outlive their process. Workers share a directory without locks.
 // It makes no hard links, because some volumes have none, such as Azure Files and the buckets of Cloud Run.
 import { randomUUID } from "node:crypto";
-import { accessSync, constants, mkdirSync, realpathSync } from "node:fs";
+import { accessSync, constants, mkdirSync } from "node:fs";
 import { open, readdir, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
-import { adoptAfterMs, type Bill, type Charge, hashOf, readBill, version } from "./charge.js";
-import { type Origin, Owner, readOrigin } from "./owner.js";
+import { adoptAfterMs, type Bill, type Charge, hashOf, readBill, writeBill } from "./charge.js";
+import type { Cluster } from "./cluster.js";
+import type { Members } from "./members.js";
+import { isUndecided, type Origin, Owner, readOrigin } from "./owner.js";
 import { warn } from "./warn.js";
 
 /** Writes take turns in so many lines, so that a burst of charges cannot use up the process's open files. */
@@ -15,47 +17,55 @@ interface LeftOver {
   bill: Bill;
   file: string;
   since: number;
+  origin: Origin;
 }
 
 export class Directory {
   readonly owner: Owner;
   readonly #path: string;
+  readonly #members: Members;
   readonly #unreadable = new Set<string>();
   readonly #lines = Array.from({ length: lines }, (): Promise<unknown> => Promise.resolve());
 
-  constructor(path: string, urls: readonly string[]) {
+  constructor(path: string, members: Members) {
+    this.#members = members;
     this.#path = resolve(path);
     mkdirSync(this.#path, { mode: 0o700, recursive: true });
     accessSync(this.#path, constants.W_OK); // fail now, and not during an outage
-    this.owner = new Owner(realpathSync(this.#path), urls);
-    this.owner.open();
+    this.owner = new Owner(members.urls);
   }
 
-  /** Returns the bill's file, which another worker may have written. */
-  save(bill: Bill): Promise<string> {
-    this.owner.open(); // a closed client can be used again
+  /** Returns the bill's file, which another worker may have written. A new file has its cluster's tag, so no two clusters race for a name. */
+  save(bill: Bill, cluster: Cluster): Promise<string> {
     return this.#inTurn(async () => {
-      const isTaken = await this.#isForeign(this.#file(bill.id, ".charge"));
-      const file = this.#file(bill.id, `${isTaken ? this.owner.tag : ""}.charge`);
-      await this.#write(file, JSON.stringify({ version, ...bill, origin: this.owner.origin }));
+      for (const tag of ["", this.owner.tag(undefined)]) {
+        const earlier = this.#file(bill.id, `${tag}.charge`);
+        if (await this.#isOwn(earlier, cluster)) return earlier;
+      }
+      const file = this.#file(bill.id, `${this.owner.tag(cluster.id)}.charge`);
+      await this.#write(file, writeBill(bill, this.owner.fields(cluster)));
       return file;
     });
   }
 
   /** Removes a bill. It notes first what is uncharged, and returns false if another worker has done that. */
-  async settle(bill: Bill, { error, uncharged }: Charge, file: string | undefined): Promise<boolean> {
+  async settle(bill: Bill, cluster: Cluster, loss: Charge | undefined, file: string | undefined): Promise<boolean> {
     let isFirst = true;
-    if (error) {
-      const note = this.#file(bill.id, `${this.owner.isAlone ? "" : this.owner.tag}.uncharged`);
-      isFirst = await this.#inTurn(() => this.#note(note, JSON.stringify({ version, ...bill, uncharged, reason: error.code })));
+    if (loss?.error) {
+      const note = this.#file(bill.id, `${this.owner.tag(cluster.id)}.uncharged`);
+      const text = writeBill(bill, { ...this.owner.fields(cluster), uncharged: loss.uncharged, reason: loss.error.code });
+      isFirst = await this.#inTurn(() => this.#note(note, text));
     }
     if (file) await rm(file, { force: true });
     return isFirst;
   }
 
-  /** Returns bills that their workers have not settled, each with its file and the time of that file. */
+  /**
+   * Returns bills that their workers have not settled, each with its file and the time of that file.
+   * While the cluster is out of reach, it goes by the addresses, so the caller must check each origin before it sends.
+   */
   async leftOver(knownIds: string[], most: number): Promise<LeftOver[]> {
-    this.owner.hasPostponed = false;
+    let identifying: Promise<void> | undefined;
     const known = new Set(knownIds.map(stem));
     const found: LeftOver[] = [];
     for (const name of await readdir(this.#path)) {
@@ -66,7 +76,10 @@ export class Directory {
         const { mtimeMs } = await stat(file);
         if (Math.abs(Date.now() - mtimeMs) < adoptAfterMs) continue;
         const [bill, origin] = await this.#read(file);
-        if (this.owner.maySend(origin, file)) found.push({ bill, file, since: mtimeMs });
+        if (isUndecided(origin, this.#members.cluster)) await (identifying ??= this.#members.identify());
+        const { cluster } = this.#members;
+        if (this.owner.owns(origin, cluster)) found.push({ bill, file, since: mtimeMs, origin });
+        else if (!isUndecided(origin, cluster)) this.owner.warnOfForeign(origin, file);
       } catch (error) {
         if (codeOf(error) === "ENOENT" || this.#unreadable.has(file)) continue; // settled by another worker, or reported
         this.#unreadable.add(file);
@@ -80,12 +93,13 @@ export class Directory {
     return join(this.#path, stem(id) + ending);
   }
 
-  /** Reports whether the file exists, and may have another cluster's charge. */
-  async #isForeign(file: string): Promise<boolean> {
+  /** Reports whether the file exists, and is certain to have this cluster's charge. */
+  async #isOwn(file: string, cluster: Cluster): Promise<boolean> {
     try {
-      return !this.owner.owns(readOrigin(await readFile(file, "utf8")));
-    } catch (error) {
-      return codeOf(error) !== "ENOENT";
+      const origin = readOrigin(await readFile(file, "utf8"));
+      return !isUndecided(origin, cluster) && this.owner.owns(origin, cluster);
+    } catch {
+      return false;
     }
   }
 

@@ -5,8 +5,11 @@ import { runtime } from "./runtime.js";
 
 export type Fields = Record<string, unknown>;
 
-export const maxIdBytes = 255;
+const maxIdBytes = 255;
 const maxPathBytes = 16 * 1024;
+
+/** The fields that are neither ids nor names. The values of labels are free text too. */
+const freeText = new Set(["reference", "refund_reference", "reason", "made_by", "worker", "text", "search", "words", "without_label"]);
 
 let millisecond = 0;
 let idPrefix = "";
@@ -23,11 +26,25 @@ export function newId(): string {
 
 /** Returns the caller's id. A header would change spaces at its ends, and so name another change. */
 export function checkId(id: unknown): string {
-  if (typeof id !== "string" || /^$|^ | $|[\p{Cc}\p{Cs}]/u.test(id)) {
+  if (typeof id !== "string" || /^$|^ | $|\p{Cc}/u.test(id)) {
     throw new TypeError(`id: expected text without control characters or spaces at its ends, found ${show(id)}.`);
   }
-  if (utf8(id).length > maxIdBytes) throw new TypeError(`id: it has more than ${maxIdBytes} bytes.`);
+  checkName("id", id);
+  if (!fitsId(id)) throw new TypeError(`id: it has more than ${maxIdBytes} bytes.`);
   return id;
+}
+
+/** Reports whether a text is short enough for an id. A UTF-16 unit has up to three bytes. */
+export function fitsId(text: string): boolean {
+  return 3 * text.length <= maxIdBytes || utf8(text).length <= maxIdBytes;
+}
+
+/** Refuses broken Unicode in an id or a name. With U+FFFD in its place, two names would become one. */
+export function checkName(field: string, name: unknown): void {
+  if (typeof name !== "string" || name.isWellFormed()) return;
+  throw new TypeError(
+    `${field}: it has half of a character (an unpaired surrogate), which happens if a text is cut inside an emoji. Cut it between whole characters.`,
+  );
 }
 
 /** Returns a path with its query. A member rejects a longer one without saying why, which looks like a reason to retry. */
@@ -47,6 +64,7 @@ export function optionsObject<T extends object>(options: T | undefined): T | und
 /** Escapes an id for a path. */
 export function pathSegment(id: string | number): string {
   if (!(typeof id === "string" ? id !== "" : Number.isSafeInteger(id))) throw new TypeError(`Expected an id, found ${show(id)}.`);
+  checkName("id", id);
   return encodeURIComponent(id);
 }
 
@@ -68,10 +86,12 @@ export function withIdInQuery(path: string): string {
   return `${segments.join("/")}?id=${id}${query ? `&${query}` : ""}`;
 }
 
-/** Returns the JSON for the body of a POST. */
+/** Returns the JSON for the body of a POST. In free text, half of a character becomes U+FFFD. */
 export function encodeBody(fields: Fields): string {
   checkValues(fields);
-  return JSON.stringify(fields);
+  const json = JSON.stringify(fields);
+  if (!json.includes("\\ud")) return json; // only a lone surrogate is escaped like that
+  return JSON.stringify(fields, (_, value: unknown) => (typeof value === "string" ? value.toWellFormed() : value));
 }
 
 /** Returns the query of a GET with its question mark, or nothing. */
@@ -97,19 +117,21 @@ export function encodeQuery(fields: Fields): string {
  * JSON drops undefined, and writes NaN and an invalid Date as null. The member would take such a
  * field as left out: a capture would take the whole hold, and a grant would never expire.
  */
-function checkValues(fields: object): void {
+function checkValues(fields: object, list?: string): void {
   for (const name in fields) {
     const value = (fields as Fields)[name];
     if ((name === "labels" || name === "if_labels") && value !== undefined && value !== null) {
       checkLabels(name, value);
     } else if (name === "amount" && typeof value !== "string") {
       throw new TypeError(`amount: expected a decimal as text, such as "5.00", found ${show(value)}.`);
+    } else if (typeof value === "string") {
+      if (!freeText.has(list ?? name)) checkName(list ?? name, value);
     } else if (typeof value === "number" && !Number.isSafeInteger(value)) {
       throw new TypeError(`${name}: expected a whole number, or an amount as text such as "5.00", found ${show(value)}.`);
     } else if (value instanceof Date && Number.isNaN(value.getTime())) {
       throw new TypeError(`${name}: the Date is invalid.`);
     } else if (typeof value === "object" && value !== null) {
-      checkValues(value);
+      checkValues(value, Array.isArray(value) ? name : undefined);
     }
   }
 }
@@ -123,6 +145,7 @@ function checkLabels(name: string, labels: unknown): void {
     throw new TypeError(`${name}: expected an object such as { plan: "pro" }.`);
   }
   for (const [key, value] of Object.entries(labels!)) {
+    checkName(name, key);
     if (key.includes("=")) throw new TypeError(`${name}: expected keys without "=".`);
     if (typeof value !== "string") {
       const found = value === null ? "null" : typeof value;

@@ -12,8 +12,9 @@ const toldFields = [
 ] as const;
 
 /**
- * The base of all errors of calls. Each is a {@link RefusedError}, a {@link NotDoneError} or an
- * {@link UnknownOutcomeError}.
+ * The base of the library's errors. A call throws a {@link RefusedError}, a {@link NotDoneError} or
+ * an {@link UnknownOutcomeError}. In the `error` of a Charge, the class gives only the reason, and
+ * `uncharged` says how much is not booked.
  */
 export class BallastError extends Error {
   static { register(this, "BallastError"); }
@@ -38,7 +39,11 @@ export class BallastError extends Error {
   }
 }
 
-/** The call moved nothing, and a retry gets the same answer. To try again, set `retry_refused`. */
+/**
+ * The cluster has refused the change, which moved nothing. If `attempt` is set, a retry gets the same
+ * answer: to try again, set `retry_refused`. Two calls can be refused in part: `refundReference`,
+ * whose error has `refunded`, and a meter's charge for delivered work.
+ */
 export class RefusedError extends BallastError {
   static { register(this, "RefusedError"); }
 
@@ -101,7 +106,7 @@ export class HistoryExpiredError extends NotDoneError {
   declare readonly oldest_sequence?: number;
 }
 
-/** No member could do it in time. It is safe to call again. */
+/** The cluster or the client could not serve the call, for example within its timeout. It is safe to call again. */
 export class UnavailableError extends NotDoneError {
   static { register(this, "UnavailableError"); }
 }
@@ -117,8 +122,8 @@ export class UnknownOutcomeError extends BallastError {
 
 /**
  * A charge or a queued refund has no answer, and is on no disk. The client sends it only until the
- * process ends. Deliver the work, store `request`, and pass it to `repeatCharge`. Never give the
- * job a new id.
+ * process ends, or until this error leaves the function of its hold. If you deliver the work, store
+ * `request`, and pass it to `repeatCharge`. Never give the job a new id.
  */
 export class PendingChargeError extends UnknownOutcomeError {
   static { register(this, "PendingChargeError"); }

@@ -2,6 +2,7 @@
 //
 // A member decides what the client may learn. Calls move to a fallback only after it has answered a
 // probe, so a fallback that is out of reach delays no call.
+import { Cancellation, type HttpResponse } from "./http.js";
 import { runtime, type Timer, unref } from "./runtime.js";
 import { isUnprotected } from "./token.js";
 import { findSubstitute, mostPatienceMs, type Peers } from "./watchdog.js";
@@ -11,10 +12,12 @@ const checkMs = 3000;
 const fullCluster = 3;
 
 export class Fallbacks {
-  /** What every request must carry. Outside Node, no work outlasts a request, so the client asks for nothing. */
-  readonly headers: Readonly<Record<string, string>>;
+  /** The members behind a balancer or a tunnel. The client only asks them whether its cluster still serves. */
+  voters: readonly string[] = [];
   #inUse: string | undefined;
   readonly #peers: Peers;
+  /** The headers from which the lists were read. Nearly every answer repeats them. */
+  #listed: { member: string; named?: string; voters?: string } | undefined;
   #mayGrow = false;
   #timer: Timer | undefined;
   #isStopped = false;
@@ -23,7 +26,6 @@ export class Fallbacks {
 
   constructor(peers: Peers) {
     this.#peers = peers;
-    this.headers = runtime.setImmediate ? { "Ballast-Given-Urls": peers.urls.join(",") } : {};
   }
 
   /** The fallback that calls use. */
@@ -37,17 +39,32 @@ export class Fallbacks {
   }
 
   /** Learns from an answer. It throws if the server at a fallback does not know that URL. */
-  note(member: string, response: Response): void {
+  note(member: string, response: HttpResponse): void {
     const peers = this.#peers;
-    const named = response.headers.get("Ballast-Other-Members");
-    if (response.status === 404 && named === null && !peers.urls.includes(member)) throw new Error("the server does not know this cluster's URL");
+    const named = response.header("ballast-other-members");
+    if (response.status === 404 && named === undefined && !peers.urls.includes(member)) throw new Error("the server does not know this cluster's URL");
     if (response.status === 401) this.stop(); // an idle client must raise no alert
     if (response.status !== 200) return;
-    const scheme = member.slice(0, member.indexOf("/"));
-    peers.learned = named?.split(",").filter((url) => url.startsWith(scheme) && !isUnprotected(url)) ?? [];
-    this.#mayGrow = named !== null && peers.urls.length + peers.learned.length < fullCluster;
+    const [voters, listed] = [response.header("ballast-voters"), this.#listed];
+    if (listed?.member !== member || listed.named !== named || listed.voters !== voters) this.#learn(member, named, voters);
     if (this.inUse !== undefined && peers.urls.includes(member)) peers.replace(this.inUse, member);
     this.#checkLater();
+  }
+
+  #learn(member: string, named: string | undefined, voters: string | undefined): void {
+    const scheme = member.slice(0, member.indexOf("/"));
+    const read = (list = "") => list.split(",").filter((url) => url.startsWith(scheme) && !isUnprotected(url));
+    this.#listed = { member, named, voters };
+    this.voters = read(voters ?? (runtime.setImmediate ? "" : named));
+    if (!runtime.setImmediate) return; // outside Node, no work outlasts a request, so nothing would bring the calls back
+    this.#peers.learned = read(named);
+    this.#mayGrow = named !== undefined && this.#peers.urls.length + this.#peers.learned.length < fullCluster;
+  }
+
+  /** Forgets the members of a cluster that the client has left. */
+  forget(): void {
+    this.#peers.learned = this.voters = [];
+    this.#listed = this.#inUse = undefined;
   }
 
   /** Looks for a member that can serve, in the background. An open probe keeps the process alive, so the search ends soon after the last try. */
@@ -92,9 +109,9 @@ export class Fallbacks {
   #check(): void {
     this.#timer = undefined;
     for (const url of this.#peers.urls) {
-      const controller = new AbortController();
-      unref(runtime.setTimeout(() => controller.abort(), mostPatienceMs));
-      void this.#peers.probe(url, false, controller);
+      const cancellation = new Cancellation();
+      unref(runtime.setTimeout(() => cancellation.abort(), mostPatienceMs));
+      void this.#peers.probe(url, false, cancellation);
     }
     this.#checkLater();
   }

@@ -1,6 +1,7 @@
 // Follows the feed from member to member.
 import { checkPath, encodeQuery, type Fields, parseDuration } from "./encode.js";
 import type { WatchAnswer } from "./generated/types.js";
+import { Cancellation, type HttpResponse } from "./http.js";
 import type { Members } from "./members.js";
 import { Call, type Try } from "./retry.js";
 import { runtime, sleep } from "./runtime.js";
@@ -23,14 +24,14 @@ export async function* watch(
   const heartbeatMs = parseDuration("heartbeat", query.heartbeat as string);
   const silenceMs = 2 * (paceMs || heartbeatMs) + 1000;
   let quietUntil = 0;
-  let connection = new AbortController();
+  let connection = new Cancellation();
   const disconnect = () => connection.abort();
   signal?.addEventListener("abort", disconnect);
   try {
     while (!signal?.aborted) {
       const token = members.token();
-      const request = { path: checkPath(path + encodeQuery(query)) };
-      const connect = (thisTry: Try) => members.send(request, thisTry, begin, (connection = new AbortController()));
+      const request = { path: checkPath(path + encodeQuery(query)), isStream: true };
+      const connect = (thisTry: Try) => members.send(request, thisTry, begin, (connection = new Cancellation()));
       const answer = await new Call(members, timeoutMs).run(connect, signal);
       const { first, rest } = answer.body as Awaited<ReturnType<typeof begin>>;
       // A member without a leader still sends heartbeats, so they must not calm the watchdog of the calls.
@@ -63,8 +64,8 @@ export async function* watch(
 function ignore(): void {}
 
 /** Waits for the first part, so that a member that sends only headers counts as a failed try. */
-async function begin(response: Response) {
-  const rest = parts(response.body as AsyncIterable<Uint8Array>);
+async function begin(response: HttpResponse) {
+  const rest = parts(response.stream!);
   const { value: first } = await rest.next();
   if (!first || typeof first.link !== "string") throw new Error("the feed did not begin");
   return { first, rest };

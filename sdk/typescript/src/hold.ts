@@ -1,12 +1,14 @@
 import { placesOf, readAmount, type Rounding, writeAmount } from "./amount.js";
-import { type Bill, type Charge, checkRounding, type HoldChargeOptions, outcome, throwForCaller, throwIfUnsaved } from "./charge.js";
-import { checkId, newId, optionsObject, parseDuration } from "./encode.js";
-import { NotDoneError, RefusedError, UnknownOutcomeError } from "./errors.js";
+import { type Bill, type Charge, checkRounding, type HoldChargeOptions, outcome, throwIfUnsaved } from "./charge.js";
+import type { Cluster } from "./cluster.js";
+import { checkId, checkName, newId, optionsObject, parseDuration } from "./encode.js";
+import { NotDoneError, PendingChargeError, RefusedError, UnknownOutcomeError } from "./errors.js";
 import { ConflictError } from "./generated/refusals.js";
 import type { CaptureHoldOptions, CreateHoldOptions, Routes } from "./generated/routes.js";
 import type { AppliedAmount } from "./generated/types.js";
+import type { Kept } from "./kept.js";
 import { isOutage } from "./outage.js";
-import type { Kept, Queue } from "./queue.js";
+import type { Queue } from "./queue.js";
 import { unknownOutcome } from "./retry.js";
 import { runtime, sleep, type Timer, unref } from "./runtime.js";
 import { giveUp } from "./transport.js";
@@ -30,10 +32,11 @@ export interface Hold {
    *
    * It does not throw for a refusal, or for a charge that waits in the client's directory. The
    * result says which happened. Without a directory, a charge that has no answer throws a
-   * PendingChargeError: deliver the work anyway.
+   * PendingChargeError. If you catch that error and deliver the work, the client keeps sending the
+   * charge. If the error leaves the hold's function, the work has failed, and the client stops.
    *
-   * A cost with more decimal places than the ledger needs a `rounding`. Otherwise its whole units
-   * are booked, and it throws an InvalidRequestError.
+   * A cost with more decimal places than the ledger needs a `rounding`. Otherwise it throws an
+   * InvalidRequestError, nothing is charged, and the hold stays open for the corrected call.
    */
   charge(cost: string, options?: HoldChargeOptions): Promise<Charge>;
   /** Debits the whole amount. */
@@ -44,6 +47,8 @@ export interface Hold {
   void(): Promise<AppliedAmount>;
 }
 
+const defaultTimeout = "1m";
+const defaultTimeoutMs = parseDuration("timeout", defaultTimeout);
 const longestIntervalMs = 3_600_000;
 const pauseMs = 1000;
 /** A version that no account reaches. */
@@ -68,6 +73,9 @@ export async function withHold<T>(
   const hold = await OpenHold.open(queue, account, amount, options);
   try {
     return await work(hold);
+  } catch (error) {
+    if (error instanceof PendingChargeError && error.id === hold.id) hold.withdrawCharge();
+    throw error;
   } finally {
     await hold.finish();
   }
@@ -81,14 +89,15 @@ export class OpenHold implements Hold {
   /** The ledger's decimal places, if the cluster has answered. */
   scale: number | undefined;
   readonly #queue: Queue;
-  readonly #routes: Routes;
+  /** The cluster in which the work has begun. */
+  #cluster: Cluster;
   readonly #account: string;
   readonly #details: Bill["details"];
   readonly #timeout: string;
+  readonly #timeoutMs: number;
   /** Ends the tries to create the hold. */
   readonly #tries = new AbortController();
   readonly #lost = new AbortController();
-  readonly signal: AbortSignal = this.#lost.signal;
   #timer: Timer | undefined;
   #state: Bill["hold"] = "maybe";
   #kept: Kept | undefined;
@@ -100,39 +109,53 @@ export class OpenHold implements Hold {
   /** The call that makes the hold, if the library made the id, and the work began without its answer. */
   #creation: Creation | undefined;
 
-  /** Returns a new hold. `least` is given for a meter's step: during an outage, it can do with that much. */
-  static async open(queue: Queue, account: string, amount: string, options?: HoldOptions, least?: bigint): Promise<OpenHold> {
+  /**
+   * Returns a new hold. `least` is given for a meter's step: during an outage, it can do with that
+   * much. A later step also has its meter's `cluster`.
+   */
+  static async open(queue: Queue, account: string, amount: string, options?: HoldOptions, least?: bigint, cluster?: Cluster): Promise<OpenHold> {
     const hold = new OpenHold(queue, account, optionsObject(options) ?? {});
-    const intervalMs = Math.min(parseDuration("timeout", hold.#timeout) / 3, longestIntervalMs);
     queue.admit(hold.id);
     const tries = hold.#tries;
+    const routes = cluster ? queue.routesIn(cluster) : queue.routes;
+    const signal = queue.outage.billsLater ? tries.signal : undefined; // only then can the work begin while the call runs
     let creation: Creation | undefined;
     const asking = queue.outage.ask(
-      () => (creation = { amount, answer: hold.#create(amount, tries.signal, options), tries }).answer,
+      () => (creation = { amount, answer: hold.#create(routes, amount, signal, options), tries }).answer,
       () => hold.#borrow(readAmount(amount), least),
     );
     const held = await asking.catch((error: unknown) => {
       if (least !== undefined) hold.#voidUnanswered(creation); // only a block's caller can come back with the error's id
       throw error;
     });
+    hold.#cluster = cluster ?? queue.cluster;
     if (held === undefined) {
       if (least !== undefined || options?.id === undefined) hold.#creation = creation;
     } else {
       hold.#state = "made";
       hold.amount = readAmount(held);
       hold.scale = placesOf(held);
-      hold.#timer = OpenHold.#keepExtending(weakly(hold), intervalMs);
+      hold.#extendLater();
     }
     return hold;
   }
 
+  /** Node makes a controller's signal only when it is asked for. */
+  get signal(): AbortSignal {
+    return this.#lost.signal;
+  }
+
+  get #routes(): Routes {
+    return this.#queue.routesIn(this.#cluster);
+  }
+
   /** Returns the amount that is held. */
-  async #create(amount: string, signal: AbortSignal, options?: HoldOptions): Promise<string> {
+  async #create(routes: Routes, amount: string, signal: AbortSignal | undefined, options?: HoldOptions): Promise<string> {
     const [id, timeout] = [this.id, this.#timeout];
     const all = { ...options, id, timeout, [giveUp]: signal };
-    const { replayed, amount: held } = await this.#routes.createHold(this.#account, amount, all);
+    const { replayed, amount: held } = await routes.createHold(this.#account, amount, all);
     try {
-      if (replayed) await this.#routes.extendHold(id, { timeout }); // it may have ended since, and then the work must not begin
+      if (replayed) await routes.extendHold(id, { timeout }); // it may have ended since, and then the work must not begin
     } catch (error) {
       throw error instanceof RefusedError ? error : unknownOutcome(id, error); // it speaks only of the extension
     }
@@ -155,7 +178,7 @@ export class OpenHold implements Hold {
    * A repeat of the hold could open a top-up. A void of a missing hold uses up no id, because the door refuses it.
    */
   async #fenceOrVoid({ amount, answer, tries }: Creation, closing: AbortSignal): Promise<void> {
-    const expiry = runtime.now() + parseDuration("timeout", this.#timeout);
+    const expiry = runtime.now() + this.#timeoutMs;
     tries.abort();
     let failure = await answer.then(() => undefined, (error: unknown) => error);
     if (failure && failure !== tries.signal.reason && !(failure instanceof UnknownOutcomeError)) return; // it was not made
@@ -177,25 +200,34 @@ export class OpenHold implements Hold {
     return this.amount > 0n;
   }
 
-  /** The timer does not keep the hold, so work that waits for something that can never happen lets it expire. */
-  static #keepExtending(weak: Weak<OpenHold>, intervalMs: number): Timer {
-    const timer: Timer = runtime.setInterval(() => {
-      const hold = weak.deref();
-      if (!hold) return runtime.clearTimer(timer);
-      // Extensions may overlap, so that one that hangs does not delay the next. They do not keep the hold either.
-      hold.#routes.extendHold(hold.id, { timeout: hold.#timeout }).catch((error: unknown) => OpenHold.#notExtended(weak, error));
-    }, intervalMs);
-    return unref(timer);
+  #extendLater(): void {
+    this.#timer = OpenHold.#scheduleExtension(weakly(this), Math.min(this.#timeoutMs / 3, longestIntervalMs));
   }
 
-  private constructor(queue: Queue, account: string, { id = newId(), timeout = "1m", reference, code, event_time, in_parts }: CreateHoldOptions) {
+  /** The timer does not keep the hold, so work that waits for something that can never happen lets it expire. */
+  static #scheduleExtension(weak: Weak<OpenHold>, intervalMs: number): Timer {
+    const extend = () => {
+      const hold = weak.deref();
+      if (!hold) return;
+      hold.#extendLater();
+      // Extensions may overlap, so that one that hangs does not delay the next. They do not keep the hold either.
+      hold.#routes.extendHold(hold.id, { timeout: hold.#timeout }).catch((error: unknown) => OpenHold.#notExtended(weak, error));
+    };
+    return unref(runtime.setLimit(extend, intervalMs));
+  }
+
+  private constructor(queue: Queue, account: string, { id = newId(), timeout = defaultTimeout, reference, code, event_time, in_parts }: CreateHoldOptions) {
     if (in_parts) throw new TypeError("hold captures once. For several captures, use createHold and captureHold.");
     this.id = checkId(id);
+    // During an outage, the work begins before any request has checked these.
+    checkName("account", account);
+    checkName("code", code);
     this.#queue = queue;
-    this.#routes = queue.routes;
+    this.#cluster = queue.cluster;
     this.#account = account;
     this.#details = { reference, code, event_time };
     this.#timeout = timeout;
+    this.#timeoutMs = timeout === defaultTimeout ? defaultTimeoutMs : parseDuration("timeout", timeout);
   }
 
   static async #notExtended(weak: Weak<OpenHold>, error: unknown): Promise<void> {
@@ -211,12 +243,34 @@ export class OpenHold implements Hold {
     const { rounding, ...unknown } = options instanceof Object ? options : {};
     const [name] = Object.keys(unknown);
     if (name) warn(`hold.charge ignores the option ${name}. Give the code and the reference to ballast.hold, after the function.`);
-    return throwForCaller(await this.settle(cost, checkRounding(rounding)));
+    checkRounding(rounding);
+    return readAmount(cost) > 0n ? this.#endWith(() => this.#sendCharge(cost, rounding)) : this.settle(cost);
   }
 
-  /** Is like `charge`, but every error of the charge is in the result. No caller may be waiting for a meter's step. */
-  async settle(cost: string, rounding?: Rounding): Promise<Charge> {
-    if (readAmount(cost) > 0n) return this.#endWith(() => this.#queue.send(this.#handOver({ ...this.#bill(cost), rounding })));
+  async #sendCharge(cost: string, rounding: Rounding | undefined): Promise<Charge> {
+    if (rounding && this.scale !== undefined) this.#cluster.noteScale(this.#account, this.scale);
+    const wasOpen = !this.#ended;
+    const kept = this.#handOver({ ...this.#bill(cost), rounding }, true);
+    try {
+      return await this.#queue.sendOrThrow(kept);
+    } catch (error) {
+      if (!kept.isRejected) throw error;
+      this.#kept = undefined;
+      this.#ended = !wasOpen;
+      if (wasOpen && this.#state === "made") this.#extendLater();
+      throw error;
+    }
+  }
+
+  /** Sends the pending charge no more. The hold is left to expire, so that `repeatCharge` can still use it. */
+  withdrawCharge(): void {
+    this.#queue.withdraw(this.id);
+    if (!this.#kept?.file) this.#kept = undefined;
+  }
+
+  /** Charges a meter's step. Every error of the charge is in the result, because no caller may be waiting. */
+  async settle(cost: string): Promise<Charge> {
+    if (readAmount(cost) > 0n) return this.#endWith(() => this.#queue.send(this.#handOver(this.#bill(cost))));
     await this.finish();
     return outcome(this.#bill(cost));
   }
@@ -251,11 +305,11 @@ export class OpenHold implements Hold {
   }
 
   /** Leaves the end of the hold to the queue. */
-  #handOver(bill: Bill): Kept {
+  #handOver(bill: Bill, isCorrectable = false): Kept {
     if (this.#kept && readAmount(this.#kept.bill.amount) !== readAmount(bill.amount)) {
       throw new TypeError(`The hold ${this.id} is charged with ${this.#kept.bill.amount}. It takes no other cost.`);
     }
-    this.#kept ??= this.#queue.keep(bill);
+    this.#kept ??= this.#queue.keep(bill, this.#cluster, isCorrectable);
     if (this.#state === "maybe") this.#tries.abort(); // the work is done, and its charge must not wait for the hold
     this.#end();
     return this.#kept;

@@ -1,13 +1,16 @@
 // Sends one request to one member, and says what is known afterwards.
 import { BalancerWatchdog } from "./balancer.js";
-import { latin1, utf8 } from "./bytes.js";
-import { endsPrerendering, noStore } from "./cache.js";
+import { asBytes } from "./bytes.js";
+import { endsPrerendering } from "./cache.js";
+import { Cluster, clusterLeft, describeStranger, findSuccessor, roundsApartMs } from "./cluster.js";
 import { Fallbacks } from "./fallbacks.js";
 import type { Problem } from "./generated/types.js";
+import { Cancellation, http, type HttpResponse } from "./http.js";
 import { runtime, type Token } from "./runtime.js";
 import { isUnprotected } from "./token.js";
-import { Latency, type Peers, SilenceError, type WaitOptions, Watchdog } from "./watchdog.js";
-import { isWorker } from "./workers.js";
+import { warn } from "./warn.js";
+import { Latency, mostPatienceMs, type Peers, SilenceError, type WaitOptions, Watchdog } from "./watchdog.js";
+import { isWorker, outlastRequest } from "./workers.js";
 
 /** How one try ended: with Ballast's own answer, or without one. */
 export type Reply = Answer | NoAnswer;
@@ -19,6 +22,8 @@ export interface Answer {
   replayed: boolean;
   /** With any status but 200, it is a Problem. */
   body: unknown;
+  /** The member's pin, if it has refused the request because it is not of the client's cluster. */
+  stranger?: string;
 }
 
 export interface NoAnswer {
@@ -42,11 +47,16 @@ export interface Request {
   attempt?: number;
   /** Asks how many members are silent. */
   isProbe?: boolean;
+  isStream?: boolean;
+  /** Takes the place of the client's pin. */
+  pin?: string;
 }
 
 export interface SendOptions extends WaitOptions {
   /** How long the request may wait for its answer. */
   waitMs: number;
+  /** The request may go to no other cluster. */
+  cluster?: Cluster;
 }
 
 /** Returns the problem in an answer. A missing account gets one code, whichever route it was. */
@@ -60,32 +70,49 @@ export function problemOf(answer: Answer): Problem {
 export const longestWaitMs = 12_000;
 /** If the first name server is silent, the system asks the next one after 5 seconds. */
 const lookupMs = 6000;
-/** Node closes a connection that was idle for so long. */
-const keepAliveMs = 4000;
+/** A connection that was idle for so long is closed. */
+export const keepAliveMs = 4000;
 
-type Read = (response: Response) => Promise<unknown>;
-const readJson: Read = (response) => response.json();
-const readSilent: Read = (response) => response.json().then(() => Number(response.headers.get("Ballast-Silent-Members")));
+/** The addresses of `ballast dev`. */
+export const devUrl = "http://127.0.0.1:7431,http://127.0.0.1:7432,http://127.0.0.1:7433";
+
+type Read = (response: HttpResponse) => unknown;
+const readJson: Read = ({ text }) => JSON.parse(text) as unknown;
+const readSilent: Read = (response) => (readJson(response), Number(response.header("ballast-silent-members")));
+
+/** Reads the clock, which every role may do. */
+const clock: Request = { path: "/v1/clock" };
+const silenceProbe: Request = { ...clock, isProbe: true };
+/** No cluster admits this pin, so a member names its own at once, even without a leader. */
+const pinProbe: Request = { ...clock, pin: "?" };
+/** A member of 0.14.0 ignores that pin, and waits up to 3 seconds for a leader. */
+const pinProbeMs = 4000;
 
 /** The members of a cluster. All calls use the same one, until it fails or falls silent. */
 export class Members {
   readonly urls: readonly string[];
   readonly token: Token;
   readonly fallbacks: Fallbacks;
+  /** The cluster that the client has reached first, until that one is gone. */
+  cluster = new Cluster();
+  readonly #givenUrls: string;
   readonly #peers: Peers;
   readonly #watchdogs = new Map<string, Watchdog | BalancerWatchdog>();
   readonly #answeredAt = new Map<string, number>();
+  readonly #strangers = new Set<string>();
   #index = 0;
+  #nextSearch = 0;
 
   constructor(urls: string | readonly string[], token: Token, timeoutMs: number) {
     this.urls = (typeof urls === "string" ? urls.split(",") : urls).map(checkUrl);
     if (this.urls.length === 0) throw new TypeError("url: the list is empty.");
     this.token = token;
+    this.#givenUrls = this.urls.join(",");
     this.#peers = {
       urls: this.urls,
       learned: [],
       latency: new Latency(timeoutMs),
-      probe: (member, isWatched, controller) => this.#probe(member, isWatched, controller),
+      probe: (member, isWatched, cancellation) => this.#probe(member, isWatched, cancellation),
       replace: (silent, substitute) => this.#replace(silent, substitute),
     };
     this.fallbacks = new Fallbacks(this.#peers);
@@ -117,7 +144,7 @@ export class Members {
 
   newWatchdog(member: string): Watchdog | BalancerWatchdog {
     if (this.#hasChoice) return new Watchdog(member, this.#peers);
-    const countSilent = (controller: AbortController) => this.#countSilent(controller);
+    const countSilent = (cancellation: Cancellation) => this.#countSilent(cancellation);
     return new BalancerWatchdog({ countSilent, needsLookup: () => this.#needsLookup() }, this.#peers.latency);
   }
 
@@ -158,54 +185,95 @@ export class Members {
    * Sends a request to the current member, and waits for its answer. `read` makes the body of a
    * success. If it throws, the answer does not count as Ballast's.
    */
-  async send(request: Request, options: SendOptions, read = readJson, controller = new AbortController()): Promise<Reply> {
+  async send(request: Request, options: SendOptions, read = readJson, cancellation = new Cancellation()): Promise<Reply> {
+    if (this.hasLeft(options.cluster)) return { error: clusterLeft, sent: false };
     const member = this.current;
     const watchdog = this.#watchdog(member);
     this.fallbacks.resume();
     try {
-      return await watchdog.wait(this.#ask(member, request, options.waitMs, read, controller), controller, options);
+      const answer = await watchdog.wait(this.#ask(member, request, options.waitMs, read, cancellation), cancellation, options);
+      if (answer.stranger !== undefined) void outlastRequest(this.#moveIfGone());
+      return answer;
     } catch (thrown) {
       if (endsPrerendering(thrown)) return { error: thrown as Error, sent: false, prerendering: true };
+      if (thrown instanceof TimeoutError || thrown instanceof SilenceError) http.closeIdle(member); // they may be silent too
       this.leave(member);
       return noAnswer(member, thrown as Error);
     }
   }
 
-  /**
-   * Reads the clock, which every role may do.
-   * A busy member answers 429. It keeps its calls, because it is not silent, but it takes over no others.
-   */
-  #probe(member: string, isWatched: boolean, controller: AbortController): Promise<boolean> {
-    const answer = this.#ask(member, { path: "/v1/clock" }, longestWaitMs, readJson, controller);
+  hasLeft(cluster: Cluster | undefined): boolean {
+    return cluster !== undefined && !cluster.is(this.cluster);
+  }
+
+  /** Asks each address at most once, until the client knows its cluster. */
+  async identify(): Promise<void> {
+    for (let tries = this.urls.length; tries > 0 && !this.cluster.isReached; tries--) {
+      await this.send({ path: clock.path }, { waitMs: mostPatienceMs });
+    }
+  }
+
+  /** Moves to the cluster that answers at the client's addresses, if its own cluster answers nowhere. */
+  async #moveIfGone(): Promise<void> {
+    if (runtime.now() < this.#nextSearch) return;
+    this.#nextSearch = runtime.now() + 2 * (pinProbeMs + roundsApartMs); // a Worker may drop the search with its request
+    const { cluster, urls } = this;
+    const named = [...this.#peers.learned, ...this.fallbacks.voters].map((url) => url.replace(/\/cluster\/[^/]+$/, ""));
+    // `ballast dev --nodes 1` listens at only one of the default addresses.
+    const quorum = this.#givenUrls === devUrl ? 1 : Math.floor(urls.length / 2) + 1;
+    const successor = await findSuccessor(cluster, { urls, named, quorum, pinAt: (url) => this.#pinAt(url) });
+    this.#nextSearch = runtime.now() + roundsApartMs;
+    if (successor === undefined || cluster !== this.cluster) return;
+    this.cluster = new Cluster();
+    this.cluster.follow(successor);
+    this.fallbacks.forget();
+    this.#strangers.clear();
+    warn(`The cluster ${cluster.id} is gone, and another cluster, ${this.cluster.id}, answers at its addresses. New calls go to that cluster.`);
+  }
+
+  /** A member that names no cluster counts as one of the client's. */
+  #pinAt(url: string): Promise<string | undefined> {
+    const { pin } = this.cluster;
+    http.closeIdle(url);
+    return this.#ask(url, pinProbe, pinProbeMs, readJson, new Cancellation()).then(({ stranger }) => stranger ?? pin, () => undefined);
+  }
+
+  /** A busy member answers 429. It keeps its calls, because it is not silent, but it takes over no others. */
+  #probe(member: string, isWatched: boolean, cancellation: Cancellation): Promise<boolean> {
+    const answer = this.#ask(member, clock, longestWaitMs, readJson, cancellation);
     return answer.then(({ status }) => status === 200 || (isWatched && status === 429), () => false);
   }
 
-  #countSilent(controller: AbortController): Promise<number | undefined> {
-    const answer = this.#ask(this.current, { path: "/v1/clock", isProbe: true }, longestWaitMs, readSilent, controller);
+  #countSilent(cancellation: Cancellation): Promise<number | undefined> {
+    const answer = this.#ask(this.current, silenceProbe, longestWaitMs, readSilent, cancellation);
     return answer.then(({ status, body }) => (status === 200 ? (body as number) : undefined), () => undefined);
   }
 
-  async #ask(member: string, request: Request, waitMs: number, read: Read, controller: AbortController): Promise<Answer> {
+  async #ask(member: string, request: Request, waitMs: number, read: Read, cancellation: Cancellation): Promise<Answer> {
     let hasEnded = false;
-    const giveUp = () => hasEnded || controller.abort(new TimeoutError(`no answer within ${Math.round(waitMs)} ms`));
+    const giveUp = () => hasEnded || cancellation.abort(new TimeoutError(`no answer within ${Math.round(waitMs)} ms`));
     // Node runs timers before it reads. So on a starved host, the answer may have arrived long ago.
-    const timeout = runtime.setTimeout(() => (runtime.setImmediate ?? queueMicrotask)(giveUp), waitMs);
+    const timeout = runtime.setLimit(() => (runtime.setImmediate ?? queueMicrotask)(giveUp), waitMs);
     try {
-      const response = await fetch(member + request.path, {
-        method: request.body === undefined ? "GET" : "POST",
-        headers: this.#headersOf(request),
-        body: request.body,
-        redirect: "manual", // by default, a Worker's fetch refuses "error"
-        signal: controller.signal,
-        ...noStore,
-      });
-      const body = await (response.status === 200 ? read(response) : readProblem(response));
+      const { cluster } = this;
+      const { path, body, isStream = false } = request;
+      const response = await http.send({ member, path, headers: this.#headersOf(request), body, isStream }, cancellation);
+      const { status } = response;
+      const content = status !== 200 ? readProblem(response) : isStream ? await read(response) : read(response);
       this.#answeredAt.set(member, runtime.now());
-      this.fallbacks.note(member, response);
-      return { member, status: response.status, replayed: response.headers.has("Idempotent-Replayed"), body };
+      const pin = response.header("ballast-cluster");
+      if (pin !== undefined && !cluster.admits(pin)) return this.#refusalOfStranger(member, pin, cluster, status);
+      if (cluster !== this.cluster) throw new Error("the client has left this member's cluster");
+      // Probes go to all addresses at once, so the quickest must not choose the client's cluster.
+      if (cluster.isReached || (request !== clock && request !== silenceProbe)) {
+        if (pin !== undefined) cluster.follow(pin);
+        cluster.isReached ||= status === 200;
+      }
+      if (request !== pinProbe) this.fallbacks.note(member, response);
+      return { member, status, replayed: response.header("idempotent-replayed") !== undefined, body: content };
     } catch (thrown) {
-      const reason: unknown = controller.signal.reason ?? thrown; // not every runtime throws the reason
-      controller.abort();
+      const reason: unknown = cancellation.reason ?? thrown; // not every runtime throws the reason
+      cancellation.abort();
       throw reason;
     } finally {
       hasEnded = true;
@@ -213,13 +281,25 @@ export class Members {
     }
   }
 
-  #headersOf({ body, key, attempt, isProbe }: Request): Record<string, string> {
+  /** It throws if the member has not refused, as with a request that was sent before the client knew its cluster. */
+  #refusalOfStranger(member: string, pin: string, cluster: Cluster, status: number): Answer {
+    const detail = describeStranger(member, pin, cluster);
+    if (cluster === this.cluster && !this.#strangers.has(member)) {
+      this.#strangers.add(member);
+      warn(detail);
+    }
+    if (status !== 503) throw new Error(detail);
+    return { member, status, replayed: false, body: { status, code: "unavailable", detail }, stranger: pin };
+  }
+
+  #headersOf({ body, key, attempt, isProbe, pin = this.cluster.pin }: Request): Record<string, string> {
     const token = this.token();
-    const headers = { ...this.fallbacks.headers };
+    const headers: Record<string, string> = { "Ballast-Given-Urls": this.#givenUrls };
+    if (pin !== undefined) headers["Ballast-Cluster"] = pin;
     if (token) headers.Authorization = `Bearer ${token}`;
     if (body !== undefined) headers["Content-Type"] = "application/json";
-    // fetch sends a byte for each character of a header, but that of a Worker sends UTF-8.
-    if (key !== undefined) headers["Idempotency-Key"] = isWorker ? key : latin1(utf8(key));
+    // A header gets a byte for each character, but the fetch of a Worker sends UTF-8.
+    if (key !== undefined) headers["Idempotency-Key"] = isWorker ? key : asBytes(key);
     if (attempt !== undefined) headers["Idempotency-Attempt"] = String(attempt);
     if (isProbe) headers["Ballast-Probe"] = "1";
     return headers;
@@ -239,9 +319,9 @@ function checkUrl(text: string): string {
 const ourStatuses = new Set([400, 401, 403, 404, 405, 409, 410, 413, 422, 429, 500, 501, 503, 504]);
 
 /** Reads an error that Ballast wrote. A proxy's 503 does not say whether the member did the work. */
-async function readProblem(response: Response): Promise<Problem> {
-  const text = await response.text();
-  const isProblem = response.headers.get("Content-Type")?.startsWith("application/problem+json");
+function readProblem(response: HttpResponse): Problem {
+  const { text } = response;
+  const isProblem = response.header("content-type")?.startsWith("application/problem+json");
   const problem = (isProblem ? JSON.parse(text) : {}) as Problem;
   const hasOurForm = ourStatuses.has(response.status) && typeof problem.code === "string" && typeof problem.detail === "string";
   const isOurs = hasOurForm && (response.status !== 503 || problem.code === "unavailable");

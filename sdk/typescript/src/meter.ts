@@ -1,7 +1,9 @@
 // Charges for a stream as it goes: it holds a step, counts costs against it, charges them, and
 // holds the next.
 import { placesOf, readAmount, readRoom, writeAmount } from "./amount.js";
+import { isWrongCost } from "./booking.js";
 import { type Bill, type Charge, throwIfUnsaved } from "./charge.js";
+import type { Cluster } from "./cluster.js";
 import { newId, optionsObject, parseDuration } from "./encode.js";
 import { RefusedError } from "./errors.js";
 import { HoldExpiredError } from "./generated/refusals.js";
@@ -57,7 +59,6 @@ const longestTimerMs = 2 ** 31 - 1;
 
 export class OpenMeter implements Meter {
   readonly #stopped = new AbortController();
-  readonly signal: AbortSignal = this.#stopped.signal;
   readonly #queue: Queue;
   readonly #account: string;
   readonly #stepAmount: bigint;
@@ -66,6 +67,8 @@ export class OpenMeter implements Meter {
   readonly #idleMs: number;
   /** The ledger's decimal places, once the cluster has answered. */
   #scale: number | undefined;
+  /** The cluster of its first step. */
+  #cluster: Cluster | undefined;
   #mayHaveCaps = true;
   #failures = 0;
   #warnedOfOption = false;
@@ -95,6 +98,10 @@ export class OpenMeter implements Meter {
     this.#details = { reference, code };
     this.#timeout = timeout;
     this.#idleMs = Math.min(parseDuration("timeout", timeout), isWorker ? workerIdleMs : longestTimerMs);
+  }
+
+  get signal(): AbortSignal {
+    return this.#stopped.signal;
   }
 
   get total(): string {
@@ -160,9 +167,9 @@ export class OpenMeter implements Meter {
       this.#total += amount;
       const cost = writeAmount(amount, this.#scale);
       const bill: Bill = { id: stepId(), account: this.#account, amount: cost, hold: "none", details: this.#details, capture: {} };
-      charge = await this.#queue.send(this.#queue.keep(bill));
+      charge = await this.#queue.send(this.#queue.keep(bill, this.#cluster));
     }
-    if (charge?.error && !throwIfUnsaved(charge).pending) throw charge.error;
+    if (charge?.error && !throwIfUnsaved(charge).pending && !isWrongCost(charge.error)) throw charge.error;
   }
 
   #count(step: Step, amount: bigint): void {
@@ -182,6 +189,7 @@ export class OpenMeter implements Meter {
     const room = this.#mayHaveCaps ? await this.#queue.outage.ask(() => this.#roomBelowCaps()) : undefined;
     const hold = await this.#hold(room && least <= room && room < amount ? room : amount, least);
     this.#scale ??= hold.scale;
+    this.#cluster ??= this.#queue.cluster;
     this.#restartIdle();
     this.#queue.beforeClose.add(this.#chargeUnasked);
     const step: Step = { hold, used: 0n, ended: false, releaseRequest() {} };
@@ -206,7 +214,7 @@ export class OpenMeter implements Meter {
   async #hold(amount: bigint, least: bigint, hasExpired = false): Promise<OpenHold> {
     try {
       const options = { ...this.#details, id: stepId(), timeout: this.#timeout };
-      return await OpenHold.open(this.#queue, this.#account, writeAmount(amount), options, least);
+      return await OpenHold.open(this.#queue, this.#account, writeAmount(amount), options, least, this.#cluster);
     } catch (error) {
       // Its answer took longer than its timeout, which says nothing about the money.
       if (error instanceof HoldExpiredError && !hasExpired) return this.#hold(amount, least, true);
@@ -227,7 +235,7 @@ export class OpenMeter implements Meter {
   async #charge(canGoOn: (error: Error) => boolean): Promise<void> {
     const error = this.#refusal ?? (this.#step && throwIfUnsaved(await this.#end(this.#step)).error);
     this.#refusal = undefined;
-    if (error && !canGoOn(error)) throw error;
+    if (error && !canGoOn(error) && !isWrongCost(error)) throw error; // a wrong cost's whole units are booked, and the rest is a loss
   }
 
   /** Charges and forgets the step, unless its charge is turned away, as with a wrong token. The next call repeats that. */

@@ -1,9 +1,12 @@
-// Gives the library files, the end of the process, and timers that a test's fake timers leave alone.
+// Gives the library connections, files, the end of the process, and timers that a test's fake timers leave alone.
 import { AsyncResource } from "node:async_hooks";
 import { createHash, randomUUID } from "node:crypto";
 import { performance } from "node:perf_hooks";
-import { clearTimeout, setImmediate, setInterval, setTimeout } from "node:timers";
+import { setImmediate, setTimeout } from "node:timers";
 import { Directory } from "./directory.js";
+import { http } from "./http.js";
+import { nodeHttp } from "./node-http.js";
+import { clearTimer, setLimit } from "./node-limits.js";
 import { type Runtime, runtime } from "./runtime.js";
 import { storage } from "./storage.js";
 import { followTokenFile } from "./token-file.js";
@@ -15,8 +18,8 @@ function nodeRuntime(): Runtime {
   return {
     setImmediate,
     setTimeout,
-    setInterval,
-    clearTimer: clearTimeout as Runtime["clearTimer"],
+    setLimit,
+    clearTimer,
     now: () => performance.now(),
     randomUUID,
     sha256: (bytes) => createHash("sha256").update(bytes).digest(),
@@ -31,5 +34,6 @@ function nodeRuntime(): Runtime {
 // A Worker may have Node's modules, but its files and timers end with each request.
 if (!isWorker) {
   Object.assign(runtime, nodeRuntime());
-  storage.openDirectory = (path, urls) => new Directory(path, urls);
+  Object.assign(http, nodeHttp);
+  storage.openDirectory = (path, members) => new Directory(path, members);
 }

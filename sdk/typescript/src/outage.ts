@@ -1,5 +1,6 @@
 // Decides whether work may begin while the cluster is away.
 import { readAmount } from "./amount.js";
+import { clusterLeft } from "./cluster.js";
 import { NotDoneError, RefusedError, UnavailableError, UnknownOutcomeError } from "./errors.js";
 import { runtime } from "./runtime.js";
 
@@ -10,7 +11,7 @@ export const patienceMs = 5000;
 
 /** Reports whether a call failed because no member could serve it. */
 export function isOutage(error: unknown): boolean {
-  if (!(error instanceof UnknownOutcomeError)) return error instanceof UnavailableError;
+  if (!(error instanceof UnknownOutcomeError)) return error instanceof UnavailableError && error.cause !== clusterLeft;
   const { cause } = error;
   const saysWhy = cause instanceof NotDoneError || cause instanceof RefusedError || cause instanceof UnknownOutcomeError;
   return !saysWhy || isOutage(cause);

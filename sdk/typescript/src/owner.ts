@@ -1,119 +1,66 @@
 // Tells a client's files from those of another cluster's client that has the same directory.
-// Only the addresses can tell, because the copy that a split makes looks like a restored cluster.
-import { adoptAfterMs, hashOf } from "./charge.js";
-import { runtime } from "./runtime.js";
+import { hashOf } from "./charge.js";
+import type { Cluster } from "./cluster.js";
 import { warn } from "./warn.js";
 
 /** What a file says about the client that wrote it. Some stored files say nothing. */
 export interface Origin {
+  /** The cluster's id, if the client knew it. */
+  cluster: string | undefined;
   urls: string[];
-  /** The addresses of the other clusters for which the writer's process used the directory. */
-  other_urls: string[];
 }
 
-/** What the open clients of a process know of each other. */
-interface Presence {
-  readonly path: string;
-  readonly urls: string[];
-  /** It never shrinks, because a closed client leaves its files behind. */
-  readonly otherUrls: Set<string>;
-}
+/** The cluster's id is stored among the addresses, because Python's library of 0.14.0 reads no file with an unknown field. */
+const clusterPrefix = "cluster:";
 
-const advice = "Give each cluster its own directory. See docs/reference/charges.md#several-clusters.";
-
-/** Returns the open clients, including those of other bundles with a copy of this library. */
-function openClients(): Set<WeakRef<Presence>> {
-  const shared = globalThis as Record<symbol, Set<WeakRef<Presence>> | undefined>;
-  return (shared[Symbol.for("ballastdb.openClients")] ??= new Set());
-}
-
-/** Reads what `Owner.origin` has returned. */
+/** Reads the fields that `Owner.fields` has returned. */
 export function readOrigin(text: string): Origin {
   // In a file of version 1, the origin is the first of two fields with the name "version".
-  const { origin } = JSON.parse(text.replace(/^\{"version":\{/, '{"origin":{')) as { origin?: Partial<Origin> };
-  return { urls: [], other_urls: [], ...origin };
+  const { origin } = JSON.parse(text.replace(/^\{"version":\{/, '{"origin":{')) as { origin?: { urls?: string[] } };
+  const all = origin?.urls ?? [];
+  const isCluster = (url: string) => url.startsWith(clusterPrefix);
+  return { cluster: all.find(isCluster)?.slice(clusterPrefix.length), urls: all.filter((url) => !isCluster(url)) };
 }
 
 /** A client that keeps its charges in a directory. */
 export class Owner {
-  /** A file of the last scan has to wait for the program's other clients. */
-  hasPostponed = false;
-  readonly #self: Presence;
-  readonly #reference: WeakRef<Presence>;
+  readonly #urls: string[];
   readonly #warnedOf = new Set<string>();
-  /** A program makes its clients one after the other. */
-  #aloneFrom = runtime.now() + adoptAfterMs;
 
-  constructor(path: string, urls: readonly string[]) {
-    this.#self = { path, urls: [...new Set(urls.map((url) => url.toLowerCase()))].sort(), otherUrls: new Set() };
-    this.#reference = new WeakRef(this.#self);
-  }
-
-  /** Meets the other clients of this process that have the directory. */
-  open(): void {
-    const all = openClients();
-    if (all.has(this.#reference)) return;
-    for (const reference of all) {
-      const other = reference.deref();
-      if (!other) all.delete(reference);
-      else if (other.path === this.#self.path && !this.#hasAnyOf(other.urls)) this.#meet(other);
-    }
-    all.add(this.#reference);
-  }
-
-  close(): void {
-    openClients().delete(this.#reference);
-  }
-
-  /** Stops waiting for the program's other clients. */
-  stopWaiting(): void {
-    this.#aloneFrom = 0;
-  }
-
-  get isAlone(): boolean {
-    return this.#self.otherUrls.size === 0;
+  constructor(urls: readonly string[]) {
+    this.#urls = [...new Set(urls.map((url) => url.toLowerCase()))].sort();
   }
 
   /** Makes a file's name differ from that of another cluster's file for the same id. */
-  get tag(): string {
-    return `-${hashOf(this.#self.urls.join(",")).slice(0, 8)}`;
+  tag(clusterId: string | undefined): string {
+    return `-${hashOf(clusterId ?? this.#urls.join(",")).slice(0, 8)}`;
   }
 
-  /** What this client writes into its files. */
-  get origin(): Origin {
-    return { urls: this.#self.urls, other_urls: [...this.#self.otherUrls].sort() };
+  /** Returns what this client writes into its files. */
+  fields({ id }: Cluster): object {
+    return { origin: { urls: id === undefined ? this.#urls : [clusterPrefix + id, ...this.#urls] } };
   }
 
-  owns(origin: Origin): boolean {
-    return this.#hasAnyOf(origin.urls);
+  /** Reports whether a file is for this cluster. Without both ids, the addresses decide. */
+  owns(origin: Origin, { id }: Cluster): boolean {
+    if (origin.cluster !== undefined && id !== undefined) return origin.cluster === id;
+    return origin.urls.some((url) => this.#urls.includes(url));
   }
 
-  /** Reports whether a file is for this client's cluster, which may have had other addresses then. */
-  maySend(origin: Origin, file: string): boolean {
-    if (this.owns(origin)) return true;
-    if (this.isAlone && !this.#hasAnyOf(origin.other_urls)) {
-      const mustWait = runtime.now() < this.#aloneFrom;
-      this.hasPostponed ||= mustWait;
-      return !mustWait;
-    }
-    const cluster = origin.urls[0] ?? "an unknown cluster";
-    if (!this.#warnedOf.has(cluster)) {
-      this.#warnedOf.add(cluster);
-      warn(`The client for ${this.#self.urls[0]} does not send the charges for ${cluster}, such as ${file}. ${advice}`);
-    }
-    return false;
+  /** Warns once for each other cluster. */
+  warnOfForeign({ cluster, urls }: Origin, file: string): void {
+    const other = cluster === undefined ? (urls[0] ?? "an unknown cluster") : `the cluster ${cluster}`;
+    if (this.#warnedOf.has(other)) return;
+    this.#warnedOf.add(other);
+    warn(
+      `The client for ${this.#urls[0]} does not send the charges for ${other}, such as ${file}. If they belong to this client's cluster, ` +
+        "pass each file's content to repeatCharge, and delete the file once the result is not pending. " +
+        "See docs/reference/charges.md#several-clusters.",
+    );
   }
+}
 
-  #hasAnyOf(urls: string[]): boolean {
-    return urls.some((url) => this.#self.urls.includes(url));
-  }
-
-  #meet(other: Presence): void {
-    const { path, urls, otherUrls } = this.#self;
-    if (!other.urls.every((url) => otherUrls.has(url))) {
-      warn(`The clients for ${other.urls[0]} and ${urls[0]} both keep their charges in ${path}. ${advice}`);
-    }
-    for (const url of other.urls) otherUrls.add(url);
-    for (const url of urls) other.otherUrls.add(url);
-  }
+/** Reports whether the client must hear from its cluster before it can tell whose file this is. */
+export function isUndecided(origin: Origin, cluster: Cluster): boolean {
+  return origin.cluster !== undefined && !cluster.isReached;
 }

@@ -1,24 +1,27 @@
 // Keeps each charge until the cluster has answered it.
 import { placesOf, readAmount, writeAmount } from "./amount.js";
-import { book } from "./booking.js";
-import { adoptAfterMs, type Bill, bookedOutcome, type Charge, costOf, outcome } from "./charge.js";
+import { book, bookWholeUnits, costToCorrect, isWrongCost } from "./booking.js";
+import { adoptAfterMs, type Bill, bookedOutcome, type Charge, costOf, outcome, throwIfUnsaved } from "./charge.js";
+import type { Cluster } from "./cluster.js";
 import type { Directory } from "./directory.js";
 import { encodeBody } from "./encode.js";
 import { BallastError, InvalidRequestError, NotFoundError, PendingChargeError, RefusedError, UnavailableError } from "./errors.js";
 import { ConflictError, HoldCapturedError, InsufficientFundsError } from "./generated/refusals.js";
-import type { Routes } from "./generated/routes.js";
-import type { AppliedAmount } from "./generated/types.js";
+import { Routes } from "./generated/routes.js";
+import { Kept, silence } from "./kept.js";
+import type { Members } from "./members.js";
 import { type BillLater, isOutage, Outage } from "./outage.js";
 import { checkLasts, isFunction } from "./platform.js";
 import { RefundWait } from "./refund.js";
 import { runtime, sleep, type Timer, unref, variable } from "./runtime.js";
 import { storage } from "./storage.js";
+import type { Transport } from "./transport.js";
 import { warn } from "./warn.js";
 import { outlastRequest } from "./workers.js";
 
 export interface QueueOptions {
   /**
-   * Where pending charges outlive the process. Workers of one cluster can share it. Default:
+   * Where pending charges outlive the process. Processes can share it. Default:
    * BALLAST_CHARGES_DIR. Without it, a charge that has no answer throws a PendingChargeError.
    */
   chargesDir?: string;
@@ -40,20 +43,6 @@ export interface ChargeStats {
   uncharged: number;
 }
 
-/** A bill in the queue, and what has become of it so far. */
-export interface Kept {
-  readonly bill: Bill;
-  charge: Charge;
-  since: number;
-  applied?: AppliedAmount;
-  file?: string;
-  /** Its caller has gone on, so the queue sends it. */
-  isDeferred?: boolean;
-  /** It has no file, and `onUncharged` has got its request. */
-  isReported?: boolean;
-  wait?: RefundWait;
-}
-
 /** A refund can also fail while the members index old holds, and serve all other calls. */
 const showsOutage = (kept: Kept): boolean => kept.bill.hold !== "refund";
 
@@ -62,7 +51,7 @@ const atOnce = 256;
 
 /** The charges of one client. */
 export class Queue {
-  /** The queues that have charges or postponed files, which the end of the process must not drop silently. */
+  /** The queues that have charges, which the end of the process must not drop silently. */
   static readonly #busy = new Set<Queue>();
   static #watchesExit = false;
 
@@ -71,6 +60,9 @@ export class Queue {
   readonly beforeClose = new Set<() => Promise<void>>();
   readonly #kept = new Map<string, Kept>();
   readonly #firstTries = new Set<Promise<Charge>>();
+  readonly #members: Members;
+  readonly #transport: Transport;
+  readonly #boundRoutes = new WeakMap<Cluster, Routes>();
   readonly #directory: Directory | undefined;
   readonly #maxPending: number;
   readonly #onUncharged: QueueOptions["onUncharged"];
@@ -80,10 +72,13 @@ export class Queue {
 
   constructor(
     readonly routes: Routes,
-    urls: readonly string[],
+    transport: Transport,
+    members: Members,
     { chargesDir = variable("BALLAST_CHARGES_DIR"), maxPending = 10_000, onUncharged, billLater }: QueueOptions,
   ) {
     if (!(maxPending >= 1)) throw new TypeError(`maxPending: expected at least 1, found ${maxPending}.`);
+    this.#members = members;
+    this.#transport = transport;
     this.#maxPending = maxPending;
     this.#onUncharged = onUncharged;
     if (chargesDir) checkLasts(chargesDir);
@@ -91,8 +86,20 @@ export class Queue {
       throw new TypeError("billLater needs a directory for charges. Pass chargesDir, or set BALLAST_CHARGES_DIR.");
     }
     this.outage = new Outage(billLater, () => [...this.#kept.values()].some(showsOutage));
-    this.#directory = chargesDir ? storage.openDirectory(chargesDir, urls) : undefined;
+    this.#directory = chargesDir ? storage.openDirectory(chargesDir, members) : undefined;
     if (this.#directory) this.#wake();
+  }
+
+  /** The cluster in which new work begins. */
+  get cluster(): Cluster {
+    return this.#members.cluster;
+  }
+
+  /** Returns the calls for work that has begun in a cluster. They fail if the client has left that cluster. */
+  routesIn(cluster: Cluster): Routes {
+    let routes = this.#boundRoutes.get(cluster);
+    if (!routes) this.#boundRoutes.set(cluster, (routes = new Routes(this.#transport.within(cluster))));
+    return routes;
   }
 
   stats(): ChargeStats {
@@ -114,14 +121,17 @@ export class Queue {
   }
 
   /** Adds a bill, unless one with its id is there. The caller must send it. */
-  keep(bill: Bill): Kept {
+  keep(bill: Bill, cluster = this.cluster, isCorrectable = false): Kept {
     let kept = this.#kept.get(bill.id);
-    if (kept) {
+    if (kept && kept.cluster.is(cluster) && (kept.origin?.cluster ?? cluster.id) === cluster.id) {
       const isSame = kept.bill.account === bill.account && readAmount(kept.bill.amount) === readAmount(bill.amount);
-      return isSame && kept.charge.refundOf === bill.details.charge ? kept : this.#refuseAsConflict(bill);
+      return isSame && kept.bill.details.charge === bill.details.charge ? kept : this.#refuseAsConflict(bill);
     }
     encodeBody({ ...bill }); // it throws now for what could not be sent later
-    kept = { bill, charge: outcome(bill, { pending: true, error: silence(bill) }), since: Date.now() };
+    if (kept && this.#members.hasLeft(cluster)) return new Kept(bill, cluster); // it will not be sent, so it must displace nothing
+    if (kept) this.#giveUp([kept]); // it may be another cluster's charge, and must not stand for this one
+    kept = new Kept(bill, cluster);
+    kept.isCorrectable = isCorrectable;
     this.#kept.set(bill.id, kept);
     if (bill.hold !== "made") this.outage.owe(bill.account, bill.id, readAmount(bill.amount));
     this.#noteIfBusy();
@@ -135,10 +145,26 @@ export class Queue {
     return outlastRequest(sending);
   }
 
+  /** Is like `send`, but throws for a wrong cost that the caller can correct, and for a pending charge that is on no disk. */
+  async sendOrThrow(kept: Kept): Promise<Charge> {
+    const charge = await this.send(kept);
+    if (kept.isRejected) throw charge.error!;
+    return throwIfUnsaved(charge);
+  }
+
+  /** Sends a pending charge no more, because its work has failed. A charge that has a file stays. */
+  withdraw(id: string): void {
+    const kept = this.#kept.get(id);
+    if (!kept || kept.file) return;
+    this.#remove(kept);
+    kept.tries?.abort();
+    warn(`The charge ${id} is sent no more, because its error has ended the work. If the work was delivered, pass its request to repeatCharge.`);
+  }
+
   /** Voids the hold of work that costs 0. The bill is not kept, so that another try of the work can charge. */
   async release(bill: Bill): Promise<Charge> {
     try {
-      const booked = await this.outage.ask(() => book(this.routes, bill));
+      const booked = await this.outage.ask(() => book(this.routes, this.cluster, bill));
       if (!booked) throw silence(bill);
       return bookedOutcome(bill, booked);
     } catch (error) {
@@ -152,6 +178,7 @@ export class Queue {
     if (!this.#isKept(kept) || kept.isDeferred) return;
     await this.#save(kept);
     kept.isDeferred = true;
+    if (!kept.file) kept.tries = new AbortController();
     const { amount, account, id, error, refundOf } = kept.charge;
     const what = refundOf ? "The refund" : `Ballast could not charge ${amount} to ${account} yet. The charge`;
     if (kept.file) warn(`${what} ${id} is kept, and sent again: ${String(error)}`);
@@ -164,23 +191,13 @@ export class Queue {
     await finishAll();
     await finishAll(); // a meter's step that had no answer is voided only now
     await Promise.allSettled(this.#firstTries);
-    await this.#stopSending();
-    if (this.#directory?.owner.hasPostponed) {
-      this.#directory.owner.stopWaiting();
-      this.#wake();
-      await this.#stopSending();
-    }
-    this.#directory?.owner.close();
-  }
-
-  async #stopSending(): Promise<void> {
     this.#sender?.closing.abort();
     runtime.clearTimer(this.#nextScan);
     await this.#sender?.done;
   }
 
   #noteIfBusy(): void {
-    if (this.#kept.size > 0 || this.#directory?.owner.hasPostponed) Queue.#watchExit(this);
+    if (this.#kept.size > 0) Queue.#watchExit(this);
     else Queue.#busy.delete(this);
   }
 
@@ -197,9 +214,10 @@ export class Queue {
 
   /** A pending charge without a file is reported at once, because its caller may have gone, or may discard the error. */
   async #send(kept: Kept): Promise<Charge> {
-    if (kept.charge.pending) {
-      await this.#save(kept);
+    if (kept.isPending) {
+      if (this.#directory) await this.#save(kept);
       await this.outage.ask(() => this.#try(kept), undefined, showsOutage(kept)).catch(() => {}); // the charge has the error
+      kept.isCorrectable = false;
       if (runtime.setImmediate) await this.#defer(kept);
       else this.#remove(kept); // outside Node, timers end with their request, so nothing would send it again
     }
@@ -217,9 +235,10 @@ export class Queue {
 
   #refuseAsConflict(bill: Bill): Kept {
     const detail = `Another charge with the id ${bill.id} is pending. Give each piece of work its own id.`;
-    const charge = outcome(bill, { uncharged: costOf(bill), error: new ConflictError({ code: "conflict", detail, operation: bill.id }) });
-    void this.#report(charge);
-    return { bill, charge, since: Date.now() };
+    const refused = new Kept(bill, this.cluster);
+    refused.charge = outcome(bill, { uncharged: costOf(bill), error: new ConflictError({ code: "conflict", detail, operation: bill.id }) });
+    void this.#report(refused.charge);
+    return refused;
   }
 
   #isKept(kept: Kept): boolean {
@@ -238,31 +257,50 @@ export class Queue {
   /** Throws if the charge stays pending. */
   async #try(kept: Kept): Promise<void> {
     const charge = await this.#book(kept);
+    if (!charge) return void this.#remove(kept); // another cluster's file stays as it is
+    if (kept.isPending) kept.charge = charge;
+    if (charge.pending && this.#members.hasLeft(kept.cluster)) return this.#leaveBehind(kept);
     if (showsOutage(kept)) this.outage.note(isOutage(charge.error));
-    if (kept.charge.pending) kept.charge = charge;
     if (charge.pending) throw charge.error!;
     if (!this.#remove(kept)) return;
-    const isFirst = await this.#directory?.settle(kept.bill, charge, kept.file).catch(warnOfDisk);
-    if (!charge.error || isFirst === false) return;
+    const loss = charge.error && !kept.isRejected ? charge : undefined;
+    const isFirst = this.#directory && (await this.#directory.settle(kept.bill, kept.cluster, loss, kept.file).catch(warnOfDisk));
+    if (!loss || isFirst === false) return;
     const reported = this.#report(charge);
     if (isFunction()) await reported; // nothing may run after its response
   }
 
-  async #book(kept: Kept): Promise<Charge> {
-    const { bill } = kept;
+  #leaveBehind(kept: Kept): void {
+    if (kept.file && this.#isKept(kept)) warn(`The charge ${kept.bill.id} belongs to a cluster that the client has left, and stays in ${kept.file}.`);
+    if (kept.isDeferred) this.#giveUp([kept]);
+    else this.#remove(kept); // its caller still waits, and reports it
+  }
+
+  /** Returns nothing if the bill turns out to be from another cluster's file. */
+  async #book(kept: Kept): Promise<Charge | undefined> {
+    const { bill, cluster, origin, tries } = kept;
+    const routes = tries ? new Routes(this.#transport.within(cluster, tries.signal)) : this.routesIn(cluster);
     try {
+      if (origin?.cluster !== undefined && !cluster.isReached) await routes.getClock();
+      if (origin && !this.#directory!.owner.owns(origin, cluster)) return void this.#directory!.owner.warnOfForeign(origin, kept.file!);
       if (bill.hold === "refund") {
         kept.wait ??= new RefundWait();
-        return await kept.wait.send(this.routes, bill, Date.now() - kept.since, this.#kept.has(bill.details.charge ?? ""));
+        return await kept.wait.send(routes, bill, Date.now() - kept.since, this.#kept.has(bill.details.charge ?? ""));
       }
-      const booked = await book(this.routes, bill);
+      const booked = await book(routes, cluster, bill).catch((error: unknown) => {
+        if (!isWrongCost(error)) throw error;
+        kept.isRejected ||= canBeCorrected(kept);
+        if (kept.isRejected) throw costToCorrect(bill, error);
+        return bookWholeUnits(routes, cluster, bill, error);
+      });
       if (readAmount(booked.applied.amount) > 0n) kept.applied = booked.applied;
       return bookedOutcome(bill, booked);
     } catch (thrown) {
       const error = thrown instanceof BallastError ? thrown : new BallastError({ code: "internal", detail: String(thrown) }); // of a hook
       const isFinal = [RefusedError, InvalidRequestError, NotFoundError].some((kind) => error instanceof kind);
       if (!isFinal) return outcome(bill, { pending: true, error });
-      if (bill.hold === "made") await this.routes.voidHold(bill.id, bill.details).catch(() => {}); // it has ended, or will expire
+      kept.isRejected ||= bill.hold === "refund" && isWrongCost(error) && canBeCorrected(kept);
+      if (bill.hold === "made" && !kept.isRejected) await routes.voidHold(bill.id, bill.details).catch(() => {}); // it has ended, or will expire
       return outcome(bill, { uncharged: costOf(bill), error });
     }
   }
@@ -286,7 +324,7 @@ export class Queue {
   }
 
   async #save(kept: Kept): Promise<void> {
-    kept.file ??= await this.#directory?.save(kept.bill).catch(warnOfDisk);
+    kept.file ??= await this.#directory?.save(kept.bill, kept.cluster).catch(warnOfDisk);
   }
 
   #wake(): void {
@@ -335,8 +373,9 @@ export class Queue {
 
   async #adopt(): Promise<void> {
     const found = await this.#directory?.leftOver([...this.#kept.keys()], this.#maxPending - this.#kept.size).catch(warnOfDisk);
-    for (const { bill, file, since } of found ?? []) Object.assign(this.keep(bill), { since, file, isDeferred: true });
-    this.#noteIfBusy();
+    for (const { bill, ...fromFile } of found ?? []) {
+      if (!this.#kept.has(bill.id)) Object.assign(this.keep(bill), fromFile, { isDeferred: true });
+    }
   }
 
   /** Begins with one charge, and stops if the cluster is away. Chance picks it, so that none blocks the rest. */
@@ -351,18 +390,24 @@ export class Queue {
       const some = tried.size > 0 ? rest.slice(0, atOnce) : firsts.splice(Math.floor(Math.random() * firsts.length), 1);
       for (const kept of some) tried.add(kept);
       await Promise.allSettled(some.map((kept) => this.#try(kept)));
-      if (some.every(({ charge }) => isOutage(charge.error))) return;
+      if (some.every((kept) => this.#isKept(kept) && isOutage(kept.charge.error))) return;
     }
   }
+}
+
+/** Once a file is old enough, another process may take it, and book the whole units of a wrong cost. */
+function canBeCorrected({ isCorrectable, file, since }: Kept): boolean {
+  return isCorrectable && (file === undefined || Date.now() - since < adoptAfterMs - pauseMs);
 }
 
 /** Returns the outcome of a pending charge that has no file. */
 function unsaved({ bill, charge }: Kept): Charge {
   const [kind, advice] = charge.refundOf ? ["refund", "Never"] : ["charge", "Deliver the work, and never"];
+  const inHold = charge.hold ? "If this error leaves the function of ballast.hold, the client sends the charge no more. " : "";
   const detail =
     `The ${kind} ${bill.id} has no answer, and is on no disk. ${advice} give it a new id. ` +
     "Store the request for repeatCharge, or set BALLAST_CHARGES_DIR to keep such requests. " +
-    `The last try ended with: ${charge.error?.code}.`;
+    `${inHold}The last try ended with: ${charge.error?.code}.`;
   const error = new PendingChargeError({ code: "outcome_unknown", detail, operation: bill.id }, charge.request!, { cause: charge.error });
   return { ...charge, uncharged: costOf(bill), error };
 }
@@ -376,10 +421,6 @@ function describeLoss(charge: Charge): string {
   const loss = `Ballast could not charge ${charge.uncharged} to ${charge.account}, and has given up the charge ${charge.id}`;
   if (!(charge.error instanceof InsufficientFundsError)) return `${loss}: ${reason}${part}`;
   return `${loss}: ${reason}${part}. The debt limit does not cover this cost. A charge is booked in full if no limit is stated.`;
-}
-
-function silence({ id }: Bill): UnavailableError {
-  return new UnavailableError({ code: "unavailable", detail: "The cluster has not answered yet.", operation: id });
 }
 
 function warnOfDisk(error: unknown): undefined {

@@ -1,5 +1,6 @@
 // Repeats a request until it is answered, and decides between refused, not done and unknown.
 import { overloaded } from "./backlog.js";
+import { type Cluster, clusterLeft } from "./cluster.js";
 import * as errors from "./errors.js";
 import { refusals } from "./generated/refusals.js";
 import { type Answer, longestWaitMs, type Members, problemOf, type Reply, type SendOptions } from "./members.js";
@@ -27,10 +28,15 @@ export class Call {
   readonly #lastTry: number;
   readonly #change: { id?: string; job?: string } | undefined;
   #waitMs: number;
+  /** The only cluster to which the call may go. A call that was never in doubt, and belongs to no earlier work, has none. */
+  #cluster: Cluster | undefined;
+  /** The last refusal by a member of another cluster. */
+  #strangersRefusal: Error | undefined;
 
   /** `change` is missing for a read, which never has an unknown outcome. Only a charge has `job`, the option that names it. */
-  constructor(members: Members, timeoutMs: number, change?: { id?: string; job?: string }) {
+  constructor(members: Members, timeoutMs: number, change?: { id?: string; job?: string }, cluster?: Cluster) {
     this.#members = members;
+    this.#cluster = cluster;
     this.#deadline = runtime.now() + timeoutMs;
     this.#lastTry = this.#deadline - Math.min(timeoutMs / 8, longestPauseMs);
     this.#change = change;
@@ -58,16 +64,23 @@ export class Call {
     for (let pauseMs = firstPauseMs; ; pauseMs = Math.min(2 * pauseMs, longestPauseMs)) {
       const leftMs = Math.max(Math.ceil(this.#deadline - runtime.now()), 1);
       const waitMs = Math.min(this.#waitMs + this.#members.lookupMs(hasTimedOut), leftMs);
-      const reply = await send({ waitMs, leftMs, resends, alone });
+      const { cluster } = this.#members;
+      const reply = await send({ waitMs, leftMs, resends, alone, cluster: this.#cluster });
       if (reply.status === 200 || (reply.status !== undefined && problemOf(reply).attempt !== undefined)) return reply;
 
       signal?.throwIfAborted();
       inDoubt ||= this.#change !== undefined && mayHaveEffect(reply);
+      if (inDoubt) this.#cluster ??= cluster;
       if (reply.status !== undefined) {
         failure = this.errorOf(reply);
+        if (reply.stranger !== undefined) this.#strangersRefusal = failure;
         if (problemOf(reply).reason === "read_too_long") throw failure; // another try would take just as long
         if (!isTemporary(reply.status) || metBug(reply)) throw inDoubt ? this.#unknown(failure) : failure;
         this.#members.leave(reply.member);
+      } else if (reply.error === clusterLeft) {
+        const detail = clusterLeft.message;
+        const error = new errors.UnavailableError({ code: "unavailable", detail, operation: this.#change?.id }, { cause: clusterLeft });
+        throw inDoubt ? outcomeInOldCluster(error) : error;
       } else if (reply.prerendering) {
         if (alone || !this.#change) throw inDoubt ? this.#unknown(reply.error) : reply.error;
         alone = true; // its batch may have been sent from another caller's page
@@ -107,13 +120,14 @@ export class Call {
   }
 
   #unknown(cause: Error): errors.UnknownOutcomeError {
-    return unknownOutcome(this.#change?.id, cause);
+    return unknownOutcome(this.#change?.id, cause, this.#strangersRefusal?.message);
   }
 
   #unavailable(cause: Error): errors.UnavailableError {
     if (cause === overloaded) return shedError(this.#change?.id);
     const code = cause instanceof errors.UnavailableError ? cause.code : "unavailable";
-    const detail = `Not done: no member could do it in time. The last try: ${cause.message}`;
+    const earlier = this.#strangersRefusal && this.#strangersRefusal !== cause ? ` ${this.#strangersRefusal.message}` : "";
+    const detail = `Not done: no member could do it in time.${earlier} The last try: ${cause.message}`;
     return new errors.UnavailableError({ code, detail, operation: this.#change?.id }, { cause });
   }
 }
@@ -133,10 +147,16 @@ export function isRememberedRefusal(answer: Answer): boolean {
 }
 
 /** Returns the error for a call that may have taken effect, although its last try did not. */
-export function unknownOutcome(id: string | undefined, cause: unknown): errors.UnknownOutcomeError {
+export function unknownOutcome(id: string | undefined, cause: unknown, remark?: string): errors.UnknownOutcomeError {
   const advice = id === undefined ? "Call again." : `Call again with the same id, ${JSON.stringify(id)}: it takes effect once.`;
-  const detail = `It may have taken effect, or may yet. ${advice}`;
+  const detail = `It may have taken effect, or may yet. ${advice}${remark ? ` ${remark}` : ""}`;
   return new errors.UnknownOutcomeError({ code: "outcome_unknown", detail, operation: id }, { cause });
+}
+
+/** A repeat on this client would go to the new cluster, which does not know the id. */
+function outcomeInOldCluster(cause: errors.UnavailableError): errors.UnknownOutcomeError {
+  const detail = `It may have taken effect. ${cause.message} Look its id up in that cluster.`;
+  return new errors.UnknownOutcomeError({ code: "outcome_unknown", detail, operation: cause.id }, { cause });
 }
 
 const byStatus: Record<number, typeof errors.BallastError> = {

@@ -12,7 +12,8 @@ export interface Runtime {
   /** If it is missing, work must not wait for a later turn, which may belong to another request. */
   setImmediate?: (run: () => void) => void;
   setTimeout(run: () => void, ms: number): Timer;
-  setInterval(run: () => void, ms: number): Timer;
+  /** Is like setTimeout, but cheaper if it is cleared soon. At first, it does not keep the process alive. */
+  setLimit(run: () => void, ms: number): Timer;
   /** Stops both kinds of timers. */
   clearTimer(timer: Timer | undefined): void;
   /** Returns the milliseconds of a clock that never goes back. */
@@ -31,7 +32,7 @@ export interface Runtime {
 
 export const runtime: Runtime = {
   setTimeout: (run, ms) => setTimeout(run, ms),
-  setInterval: (run, ms) => setInterval(run, ms),
+  setLimit: (run, ms) => setTimeout(run, ms),
   clearTimer: (timer) => clearTimeout(timer as number),
   now: () => performance.now(),
   randomUUID: () => crypto.randomUUID(),

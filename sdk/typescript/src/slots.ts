@@ -30,7 +30,7 @@ export class Slots {
   /** Reports whether an ending request has passed on its slot in time. */
   #wait(leftMs: number): Promise<boolean> {
     return new Promise((resolve) => {
-      const timeout = runtime.setTimeout(() => {
+      const timeout = runtime.setLimit(() => {
         this.#backlog.shed(entry);
         resolve(false);
       }, leftMs);

@@ -1,5 +1,6 @@
 // The five ways in which the generated methods reach the cluster.
 import { Batcher } from "./batcher.js";
+import type { Cluster } from "./cluster.js";
 import { checkId, checkPath, encodeBody, encodeQuery, type Fields, isFragile, newId, withIdInQuery } from "./encode.js";
 import { watch } from "./feed.js";
 import type { Preview, WatchAnswer } from "./generated/types.js";
@@ -55,15 +56,22 @@ export type AroundCall = (call: CallInfo, next: () => Promise<unknown>) => Promi
 /** The kinds of changes that finish work, or keep its hold. */
 const finishing = ["createCharge", "captureHold", "voidHold", "extendHold"];
 
+/** What a client's calls wait in. */
+class Lines {
+  /** Each kind has its own batches: a cluster that is low on memory delays holds, but not debits. */
+  readonly batchers = new Map<string, Batcher>();
+  readonly slots = new Slots();
+  readonly holds = new HoldOrder();
+}
+
 export class Transport {
   readonly #members: Members;
   readonly #timeoutMs: number;
   readonly #aroundCall: AroundCall | undefined;
   readonly #billsLater: boolean;
-  /** Each kind has its own batches: a cluster that is low on memory delays holds, but not debits. */
-  readonly #batchers = new Map<string, Batcher>();
-  readonly #slots = new Slots();
-  readonly #holds = new HoldOrder();
+  #lines = new Lines();
+  #cluster: Cluster | undefined;
+  #signal: AbortSignal | undefined;
   #nextTurn: Promise<void> | undefined;
 
   constructor(members: Members, timeoutMs: number, aroundCall?: AroundCall, billsLater = false) {
@@ -73,8 +81,19 @@ export class Transport {
     this.#billsLater = billsLater;
   }
 
+  /** Returns a transport whose calls go to no other cluster. After `signal`, its operations are sent no more. */
+  within(cluster: Cluster, signal?: AbortSignal): Transport {
+    const bound = new Transport(this.#members, this.#timeoutMs, this.#aroundCall, this.#billsLater);
+    [bound.#lines, bound.#cluster, bound.#signal] = [this.#lines, cluster, signal];
+    return bound;
+  }
+
+  #newCall(change?: { id?: string; job?: string }): Call {
+    return new Call(this.#members, this.#timeoutMs, change, this.#cluster);
+  }
+
   async read<T>(about: CallInfo, path: string, fields: Fields): Promise<T> {
-    const call = new Call(this.#members, this.#timeoutMs);
+    const call = this.#newCall();
     const isReport = /\/ledgers\/[^/]+\/(report|revenue)$/.test(path);
     const request = { path: checkPath(path + encodeQuery(fields)) };
     return this.#around(about, () => this.#send(isReport ? call.patiently() : call, request));
@@ -83,20 +102,20 @@ export class Transport {
   /** Makes a change that is safe to repeat without an id. */
   async post<T>(about: CallInfo, path: string, fields: Fields): Promise<T> {
     const request = { path: checkPath(path), body: encodeBody(fields) };
-    return this.#around(about, () => this.#send(new Call(this.#members, this.#timeoutMs, {}), request));
+    return this.#around(about, () => this.#send(this.#newCall({}), request));
   }
 
   /** Makes a change with an id. If it is an operation, it shares requests with those of its `kind`. */
   async change<T>(about: CallInfo, path: string, options: ChangeOptions & Fields & OwnOptions, kind?: string): Promise<T> {
-    const { id: given, retry_refused, [giveUp]: signal, [retryEarly]: early, ...fields } = options;
+    const { id: given, retry_refused, [giveUp]: signal = this.#signal, [retryEarly]: early, ...fields } = options;
     const id = (about.id = given === undefined ? newId() : checkId(given));
     const request: Request = { path: checkPath(path), key: id, body: encodeBody(fields) };
     if (kind !== undefined && !this.#admits(kind)) return this.#around(about, () => this.#turnAway(id));
-    const call = new Call(this.#members, this.#timeoutMs, { id, job: path === "/v1/charges" ? jobOption(id, fields) : undefined });
+    const call = this.#newCall({ id, job: path === "/v1/charges" ? jobOption(id, fields) : undefined });
     if (kind === undefined) return this.#around(about, () => this.#send(call, request));
     const send = () => this.#sendBatched<T>(call, request, kind, early ? "early" : retry_refused, signal);
     const holds = holdsOf(kind, id, path, fields);
-    return this.#around(about, holds ? () => this.#holds.run(holds, send, signal) : send);
+    return this.#around(about, holds ? () => this.#lines.holds.run(holds, send, signal) : send);
   }
 
   /** Asks what a change would do. Like a read, it never has an unknown outcome. */
@@ -104,7 +123,7 @@ export class Transport {
     const { id, retry_refused, ...fields } = options;
     if (id !== undefined) about.id = checkId(id);
     const request: Request = { path, key: id, body: encodeBody(fields) };
-    const call = new Call(this.#members, this.#timeoutMs);
+    const call = this.#newCall();
     return this.#around(about, () => attempt<Preview>(call, request, (next, thisTry) => this.#sendInSlot(next, thisTry), retry_refused));
   }
 
@@ -140,7 +159,7 @@ export class Transport {
   }
 
   #sendInSlot(request: Request, thisTry: Try): Promise<Reply> {
-    return this.#slots.send(thisTry, (admitted) => this.#sendSingly(request, admitted));
+    return this.#lines.slots.send(thisTry, (admitted) => this.#sendSingly(request, admitted));
   }
 
   #sendSingly(request: Request, thisTry: Try): Promise<Reply> {
@@ -150,10 +169,10 @@ export class Transport {
   }
 
   #batcherFor(kind: string): Batcher {
-    let batcher = this.#batchers.get(kind);
+    let batcher = this.#lines.batchers.get(kind);
     if (!batcher) {
-      const givesWay = () => !finishing.includes(kind) && finishing.some((other) => this.#batchers.get(other)?.isBehind);
-      this.#batchers.set(kind, (batcher = new Batcher(this.#members, givesWay)));
+      const givesWay = () => !finishing.includes(kind) && finishing.some((other) => this.#lines.batchers.get(other)?.isBehind);
+      this.#lines.batchers.set(kind, (batcher = new Batcher(this.#members, givesWay)));
     }
     return batcher;
   }

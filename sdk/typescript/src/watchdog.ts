@@ -3,6 +3,7 @@
 // If a member's answers are overdue, it gets a probe. If that is overdue too, the other members get
 // one. A probe needs the leader, so the member counts as silent only when another one can serve and
 // it cannot.
+import { Cancellation } from "./http.js";
 import { runtime, sleep, type Timer, unref } from "./runtime.js";
 
 const leastPatienceMs = 150;
@@ -34,6 +35,7 @@ export class Latency {
   /** Returns the time after which an answer is overdue. */
   patienceMs(heartbeatMs = 0): number {
     if (heartbeatMs) return heartbeatMs + leastPatienceMs; // heartbeats keep their pace at any distance
+    if (this.#recentMs.every((ms) => overdueFactor * ms <= this.leastPatienceMs)) return this.leastPatienceMs;
     const sorted = [...this.#recentMs].sort((a, b) => a - b);
     return this.bounded(overdueFactor * (sorted[(sorted.length - 1) >> 1] ?? 0));
   }
@@ -53,8 +55,8 @@ export interface WaitOptions {
 }
 
 /** Ends probes that are no longer needed. */
-export function dismiss(probes: AbortController[]): void {
-  unref(runtime.setTimeout(() => probes.forEach((controller) => controller.abort()), lingerMs));
+export function dismiss(probes: Cancellation[]): void {
+  unref(runtime.setTimeout(() => probes.forEach((probe) => probe.abort()), lingerMs));
 }
 
 /** What the watchdogs of a client share. */
@@ -64,7 +66,7 @@ export interface Peers {
   learned: readonly string[];
   readonly latency: Latency;
   /** Reports whether a member can serve. It does not throw. */
-  probe(member: string, isWatched: boolean, controller: AbortController): Promise<boolean>;
+  probe(member: string, isWatched: boolean, cancellation: Cancellation): Promise<boolean>;
   replace(silent: string, substitute: string): void;
 }
 
@@ -72,7 +74,7 @@ export interface Peers {
 export class Watchdog {
   readonly #member: string;
   readonly #peers: Peers;
-  readonly #waits = new Set<AbortController>();
+  readonly #waits = new Set<Cancellation>();
   #timer: Timer | undefined;
   #check: AbortController | undefined;
 
@@ -82,7 +84,7 @@ export class Watchdog {
   }
 
   /** Returns the answer, or aborts its request with a SilenceError. */
-  async wait<T>(answer: Promise<T>, request: AbortController, { heartbeatMs = 0 }: WaitOptions): Promise<T> {
+  async wait<T>(answer: Promise<T>, request: Cancellation, { heartbeatMs = 0 }: WaitOptions): Promise<T> {
     const begun = runtime.now();
     this.#waits.add(request);
     this.#arm(heartbeatMs);
@@ -101,7 +103,7 @@ export class Watchdog {
   #arm(heartbeatMs: number): void {
     if (this.#timer !== undefined) return;
     const { latency } = this.#peers;
-    this.#timer = runtime.setTimeout(() => void this.#keepChecking(latency.patienceMs()), latency.patienceMs(heartbeatMs));
+    this.#timer = runtime.setLimit(() => void this.#keepChecking(latency.patienceMs()), latency.patienceMs(heartbeatMs));
   }
 
   #disarm(): void {
@@ -127,11 +129,11 @@ export class Watchdog {
 
 /** Returns a member that can serve, unless this member can. The client's own URLs get a head start. */
 export async function findSubstitute(member: string, peers: Peers, signal: AbortSignal): Promise<string | undefined> {
-  const probes: AbortController[] = [];
+  const probes: Cancellation[] = [];
   const probe = async (url: string) => {
-    const controller = new AbortController();
-    probes.push(controller);
-    return (await peers.probe(url, url === member, controller)) ? url : undefined;
+    const cancellation = new Cancellation();
+    probes.push(cancellation);
+    return (await peers.probe(url, url === member, cancellation)) ? url : undefined;
   };
   const own = probe(member);
   const others: Promise<string | undefined>[] = [];

@@ -1,5 +1,5 @@
 // Verifies requests that are signed as Standard Webhooks 1.0.0 specifies.
-import { concat, latin1, utf8 } from "./bytes.js";
+import { concat, utf8 } from "./bytes.js";
 import { SignatureError } from "./errors.js";
 import type * as types from "./generated/types.js";
 import { runtime } from "./runtime.js";
@@ -47,7 +47,7 @@ export function verify(body: RawBody, headers: RequestHeaders, keys: Uint8Array[
   const given = header(headers, "webhook-signature").split(" ");
   const signed = concat(utf8(`${id}.${timestamp}.`), bytes);
   const isSigned = keys.some((key) => {
-    const wanted = `v1,${btoa(latin1(hmac(key, signed)))}`;
+    const wanted = `v1,${hmac(key, signed).toBase64()}`;
     return given.some((signature) => timingSafeEqual(signature, wanted));
   });
   if (!isSigned) throw rejected("No signature matches. Check the secret, and pass the body exactly as it came.");
@@ -59,7 +59,7 @@ export function verify(body: RawBody, headers: RequestHeaders, keys: Uint8Array[
 
 /** Decodes base64 without its padding. It ignores a last character that is too little for a byte. */
 function fromBase64(text: string): Uint8Array {
-  return Uint8Array.from(atob(text.length % 4 === 1 ? text.slice(0, -1) : text), (byte) => byte.charCodeAt(0));
+  return Uint8Array.fromBase64(text.length % 4 === 1 ? text.slice(0, -1) : text);
 }
 
 /** HMAC-SHA256, as RFC 2104 specifies it. */

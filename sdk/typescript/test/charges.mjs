@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { promisify } from "node:util";
-import { Ballast, HoldVoidedError, InsufficientFundsError } from "ballastdb";
+import { Ballast, HoldVoidedError, InsufficientFundsError, InvalidRequestError } from "ballastdb";
 import { available, ballast, cluster, deadUrl, funded, newDir, proxy, until } from "./support.mjs";
 
 const turningAway = async (t) => (await proxy(t, (x) => x.problem(401, "unauthenticated"))).url;
@@ -58,7 +58,8 @@ test("workers report a loss once, and leave damaged files", async (t) => {
   t.after(() => rmSync(chargesDir, { recursive: true }));
   const files = (ending) => readdirSync(chargesDir).filter((name) => name.endsWith(ending)).map((name) => join(chargesDir, name));
   const worker = (url) => new Ballast({ url, chargesDir, onUncharged: ({ uncharged }) => lost.push(uncharged) });
-  const first = worker(await turningAway(t));
+  const away = await turningAway(t);
+  const first = worker(away);
   await first.charge(account, "102.00");
   await first.close();
   const whole = readFileSync(files(".charge")[0], "utf8");
@@ -66,7 +67,7 @@ test("workers report a loss once, and leave damaged files", async (t) => {
   const damaged = ["", "[]", "null", whole.slice(0, 30), whole, ...Object.keys(JSON.parse(whole)).map(withWrong)];
   damaged.forEach((text, n) => writeFileSync(join(chargesDir, `${n}.charge`), text));
   for (const file of files("")) utimesSync(file, 0, 0);
-  await Promise.all([1, 2, 3].map(() => worker(cluster.url).close()));
+  await Promise.all([1, 2, 3].map(() => worker([cluster.url, away]).close()));
   assert.deepEqual([lost, await available(account), files(".uncharged").length], [["2.00"], "0.00", 1]);
   assert.deepEqual([count("cannot be read"), files(".charge").length], [3 * damaged.length, damaged.length]);
 });
@@ -96,11 +97,12 @@ test("a refund outlasts an outage, and waits for its charge", async (t) => {
   warnings(t);
   const [account, chargesDir] = [await funded(), mkdtempSync(join(tmpdir(), "refunds-"))];
   t.after(() => rmSync(chargesDir, { recursive: true }));
-  const [job, first] = [`${account}-job`, new Ballast({ url: await turningAway(t), chargesDir })];
+  const away = await turningAway(t);
+  const [job, first] = [`${account}-job`, new Ballast({ url: away, chargesDir })];
   assert.ok((await first.queueRefund(job, { amount: "0.10" })).pending);
   await first.close();
   for (const name of readdirSync(chargesDir)) utimesSync(join(chargesDir, name), 0, new Date(Date.now() - 6000));
-  const second = new Ballast({ url: cluster.url, chargesDir });
+  const second = new Ballast({ url: [cluster.url, away], chargesDir });
   const { pending, error, refundOf } = await second.queueRefund(job, { amount: "0.20" });
   assert.deepEqual([pending, error.code, refundOf], [true, "unknown_entry", job]);
   await ballast.debit(account, "1.00", { id: job });
@@ -203,4 +205,41 @@ test("repeating a refused loss says what to do", async (t) => {
   warnings(t);
   const loss = await ballast.charge("nobody", "1.00");
   await assert.rejects(ballast.repeatCharge(loss.request), /retry_refused: true/);
+});
+
+test("a cost with too many decimal places books nothing, and the corrected call books once", async (t) => {
+  const [account, chargesDir, lost] = [await funded(), newDir(t), []];
+  const client = new Ballast({ url: cluster.url, chargesDir, onUncharged: (loss) => lost.push(loss) });
+  await assert.rejects(client.charge(account, "4.005"), { name: "InvalidRequestError", field: "amount", message: /Nothing was charged/ });
+  const work = async (hold) => {
+    await assert.rejects(hold.charge("4.005"), InvalidRequestError);
+    const { state, expires } = await ballast.getHold(hold.id);
+    assert.equal(state, "open");
+    await ballast.advanceClock({ by: "100ms" });
+    await until(async () => (await ballast.getHold(hold.id)).expires !== expires);
+    await hold.charge("4.01");
+  };
+  await client.hold(account, "5.00", work, { timeout: "1s" });
+  await assert.rejects(client.hold(account, "5.00", (hold) => hold.charge("4.005")), InvalidRequestError);
+  assert.deepEqual([await available(account), lost, readdirSync(chargesDir)], ["95.99", [], []]);
+});
+
+test("a pending cost with too many decimal places books its whole units", async (t) => {
+  warnings(t);
+  const [account, lost] = [await funded(), []];
+  const { url } = await proxy(t, (x) => (x.number === 1 ? x.problem(401, "unauthenticated") : x.pass()));
+  const client = new Ballast({ url, chargesDir: newDir(t), onUncharged: ({ uncharged }) => lost.push(uncharged) });
+  assert.ok((await client.charge(account, "4.005")).pending);
+  await client.close();
+  assert.deepEqual([await available(account), lost], ["96.00", ["0.005"]]);
+});
+
+test("rounding reads an account at most once", async (t) => {
+  const [held, other, { url, seen }] = [await funded(), await funded(), await proxy(t)];
+  const [client, up] = [new Ballast({ url }), { rounding: "up" }];
+  assert.equal((await client.hold(held, "1.00", (hold) => hold.charge("0.401", up))).amount, "0.41");
+  assert.equal((await client.charge(other, "2.000", up)).amount, "2.00");
+  assert.deepEqual(seen, ["/v1/holds", "/v1/charges", "/v1/charges"]);
+  for (let i = 0; i < 3; i++) await client.charge(other, "0.001", up);
+  assert.deepEqual([seen.filter((path) => path.startsWith("/v1/accounts")).length, await available(other)], [1, "97.97"]);
 });

@@ -49,8 +49,7 @@ const calls = {
     new Promise((begun, failed) => {
       const work = async (hold) => {
         begun();
-        const last = await new Promise((end) => jobs.set(job, { hold, end, block }));
-        return last && hold.charge(last.amount, { rounding: last.rounding });
+        await new Promise((end, fail) => jobs.set(job, { hold, end, fail, block }));
       };
       const block = ballast.hold(account, amount, work, { id, reference, timeout, code, event_time, no_grants });
       block.catch(failed);
@@ -63,9 +62,17 @@ const calls = {
     jobs.get(job).end();
     await jobs.get(job).block;
   },
-  async finish({ job, amount, rounding }) {
-    jobs.get(job).end({ amount, rounding });
-    return told(await jobs.get(job).block);
+  async finish({ job, amount, rounding, escapes }) {
+    const { hold, end, fail, block } = jobs.get(job);
+    const charge = await hold.charge(amount, { rounding }).catch(async (error) => {
+      if (!escapes) throw error; // the block stays open
+      fail(error);
+      await block;
+      throw error;
+    });
+    end();
+    await block;
+    return told(charge);
   },
   charge: async ({ account, amount, id, hold, reference, code, event_time, rounding }) =>
     told(await ballast.charge(account, amount, { id, hold, reference, code, event_time, rounding })),

@@ -22,7 +22,7 @@ function connect(t, options) {
   let now = Math.ceil(runtime.now());
   runtime.now = () => now;
   runtime.clearTimer = (timer) => timers.delete(timer);
-  runtime.setTimeout = (run, ms) => {
+  runtime.setTimeout = runtime.setLimit = (run, ms) => {
     const timer = { run, at: now + ms, unref() {} };
     timers.add(timer);
     return timer;

@@ -24,13 +24,13 @@ function setVariable(t, name, value) {
   t.after(() => delete process.env[name]);
 }
 
-test("a charge without an answer throws, and is still sent", async (t) => {
+test("a charge whose error is caught in the hold's function is still sent", async (t) => {
   const [account, { client, state, losses }] = [await funded(), await failing(t)];
   const work = (hold) => {
     state.isAway = true;
-    return hold.charge("0.40");
+    return hold.charge("0.40").catch((thrown) => thrown);
   };
-  const error = await client.hold(account, "1.00", work, { id: account }).catch((thrown) => thrown);
+  const error = await client.hold(account, "1.00", work, { id: account });
   assert.ok(error instanceof PendingChargeError);
   assert.match(error.message, /Deliver the work, and never give it a new id/);
   assert.deepEqual([error.id, losses], [account, ["0.40"]]);
@@ -38,6 +38,33 @@ test("a charge without an answer throws, and is still sent", async (t) => {
   await until(async () => (await available(account)) === "99.60");
   assert.equal((await ballast.repeatCharge(error.request)).error, undefined);
   assert.deepEqual([await available(account), (await ballast.getHold(account)).state], ["99.60", "captured"]);
+});
+
+test("a charge whose error leaves the hold's function is sent only by repeatCharge", async (t) => {
+  const [account, { client, state }] = [await funded(), await failing(t)];
+  const work = (hold) => {
+    state.isAway = true;
+    return hold.charge("0.40");
+  };
+  const error = await client.hold(account, "1.00", work).catch((thrown) => thrown);
+  assert.ok(error instanceof PendingChargeError);
+  state.isAway = false;
+  await client.close(); // it would make a last try
+  assert.equal((await ballast.getAccount(account)).posted, "100.00");
+  await client.repeatCharge(error.request);
+  assert.equal(await available(account), "99.60");
+});
+
+test("a try that is under way ends when the error leaves the hold's function", async (t) => {
+  t.mock.method(process, "emitWarning", () => {});
+  let retry;
+  const { url, seen } = await proxy(t, (x) => (x.number === 2 ? x.problem(401, "unauthenticated") : x.number === 3 ? (retry = x) : x.pass()));
+  const [account, client] = [await funded(), new Ballast({ url })];
+  const work = (hold) => hold.charge("0.40").finally(() => until(() => retry));
+  await assert.rejects(client.hold(account, "1.00", work), PendingChargeError);
+  retry.problem(503, "unavailable");
+  await client.close();
+  assert.deepEqual([seen.length, (await ballast.getAccount(account)).posted], [3, "100.00"]);
 });
 
 test("a refund that must wait throws, and so does a charge whose directory fails", async (t) => {

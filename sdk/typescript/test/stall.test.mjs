@@ -10,11 +10,11 @@ import { runtime } from "../dist/runtime.js";
 test("an answer that arrives while the process stalls is not a timeout", async (t) => {
   // The request's timeout begins only when the answer is sent, because a busy machine may stall earlier.
   const waitMs = 123_456;
-  const { setTimeout } = runtime;
+  const { setLimit, setTimeout } = runtime;
   let timeOut;
-  t.mock.method(runtime, "setTimeout", (run, ms) => {
+  t.mock.method(runtime, "setLimit", (run, ms) => {
     if (ms === waitMs) timeOut = run;
-    return setTimeout(run, ms);
+    return setLimit(run, ms);
   });
   const stall = () => {
     setTimeout(timeOut, 1);
