@@ -10,7 +10,7 @@ import (
 // If a part of a payment was refunded, Stripe reinstates that part even after a lost dispute. The
 // customer then has all the money, so the recipe's handler must leave no credit.
 func TestALostDisputeReturnsNoCredit(t *testing.T) {
-	python := pythonWith(t, "httpx")
+	python := pythonWith(t, "httptools")
 	e := startEditor(t)
 	send := func(payment, funds, status string) {
 		cmd := exec.CommandContext(t.Context(), python, "-B", repository+"/examples/stripe-python/billing.py")

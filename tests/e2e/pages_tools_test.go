@@ -88,7 +88,7 @@ func (p *pageTools) prepare(t *testing.T, dir, text string) []string {
 		must(t, work.Run())
 	}
 	if uses("python3") {
-		path = p.programs + ":" + filepath.Dir(pythonWith(t, "httpx, pytest")) + ":" + os.Getenv("PATH")
+		path = p.programs + ":" + filepath.Dir(pythonWith(t, "httptools, pytest")) + ":" + os.Getenv("PATH")
 		env = append(env, "PYTHONPATH="+root+"/sdk/python/src", "PYTHONDONTWRITEBYTECODE=1", "PYTHONUNBUFFERED=1",
 			"PYTEST_DISABLE_PLUGIN_AUTOLOAD=1", "PYTEST_PLUGINS=pytest_ballast")
 	}

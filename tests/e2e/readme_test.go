@@ -28,7 +28,7 @@ var shortened = map[string]string{
 func TestReadmeInAFreshClone(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	python := pythonWith(t, "httpx, hatchling, venv, ensurepip")
+	python := pythonWith(t, "httptools, hatchling, venv, ensurepip")
 	if _, err := os.Stat(typeScriptCompiler); err != nil {
 		t.Skip("run `npm ci --prefix sdk/typescript` to run this test")
 	}
@@ -84,7 +84,7 @@ func TestReadmeInAFreshClone(t *testing.T) {
 // offline returns the environment of a reader whose installers need no network.
 func offline(t *testing.T, python string) []string {
 	t.Helper()
-	packages := bash(t, "", nil, python+` -c 'import httpx; print(httpx.__path__[0])'`)
+	packages := bash(t, "", nil, python+` -c 'import httptools; print(httptools.__path__[0])'`)
 	env := slices.DeleteFunc(os.Environ(), func(variable string) bool {
 		return strings.HasPrefix(variable, "BALLAST_") || strings.HasPrefix(variable, "MAKE") || strings.HasPrefix(variable, "ARGS=")
 	})

@@ -23,8 +23,8 @@ import (
 // TestBalancerAndUpgrade gives a running cluster of the previous release a balancer and a
 // certificate for browsers, and then upgrades the cluster. No library's call may fail.
 func TestBalancerAndUpgrade(t *testing.T) {
-	if sh(`command -v haproxy; command -v openssl; ${PYTHON:-python3} -c 'import httpx'`) != nil {
-		t.Skip("install haproxy, openssl, and Python's httpx")
+	if sh(`command -v haproxy; command -v openssl; ${PYTHON:-python3} -c 'import httptools'`) != nil {
+		t.Skip("install haproxy, openssl, and Python's httptools")
 	}
 	l := openWithSSH(t)
 	previous := filepath.Join(l.packages, packageName(releasedVersion))

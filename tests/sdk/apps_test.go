@@ -23,16 +23,16 @@ type framework struct {
 
 var frameworks = []framework{
 	{"FastAPI", []string{"/answer", "/blocking"}, func(t *testing.T, address string) []string {
-		return uvicorn(python(t, "httpx", "fastapi", "uvicorn"), "counted_fastapi:app", address)
+		return uvicorn(python(t, "httptools", "fastapi", "uvicorn"), "counted_fastapi:app", address)
 	}},
 	{"Django", []string{"/answer"}, func(t *testing.T, address string) []string {
 		return []string{
-			python(t, "httpx", "django", "gunicorn"), "-m", "gunicorn", "counted_django:app", "--bind", address, "--workers", "2",
+			python(t, "httptools", "django", "gunicorn"), "-m", "gunicorn", "counted_django:app", "--bind", address, "--workers", "2",
 			"--threads", "8", "--preload", "--log-level", "warning", "--timeout", "120", "--graceful-timeout", "120", "--no-control-socket",
 		}
 	}},
 	{"Django-ASGI", []string{"/answer"}, func(t *testing.T, address string) []string {
-		return uvicorn(python(t, "httpx", "django", "uvicorn"), "counted_django_asgi:app", address)
+		return uvicorn(python(t, "httptools", "django", "uvicorn"), "counted_django_asgi:app", address)
 	}},
 	{"Express", []string{"/answer"}, func(t *testing.T, _ string) []string {
 		if _, err := os.Stat(filepath.Join(typeScript(t), "node_modules/express")); err != nil {

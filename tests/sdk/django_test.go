@@ -10,7 +10,7 @@ import (
 func TestDjangoCanQueryItsDatabase(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	program := python(t, "httpx", "django", "gevent")
+	program := python(t, "httptools", "django", "gevent")
 	sh := newShell(t, "PYTHONPATH="+inRepository(t, "sdk/python/src"))
 	for _, workers := range []string{"threads", "gevent"} {
 		out := sh.run(".", program, "testdata/django_queries.py", workers)

@@ -32,7 +32,7 @@ type library struct {
 // libraries returns the libraries whose tools are installed.
 func libraries(t *testing.T) (all []library) {
 	t.Run("Python is installed", func(t *testing.T) {
-		command := []string{python(t, "httpx"), inRepository(t, "sdk/python/tests/driver.py")}
+		command := []string{python(t, "httptools"), inRepository(t, "sdk/python/tests/driver.py")}
 		all = append(all, library{"python", command, []string{"PYTHONPATH=" + inRepository(t, "sdk/python/src")}})
 	})
 	t.Run("TypeScript is installed", func(t *testing.T) {

@@ -50,11 +50,11 @@ func TestPackageManagers(t *testing.T) {
 	if _, err := os.Stat(modules); err != nil {
 		t.Skip("This needs: npm ci --ignore-scripts --prefix tests/sdk/managers")
 	}
-	base, dist, sh := python(t, "httpx", "pip", "hatchling", "build"), packPrograms(t), withoutPrograms(t)
+	base, dist, sh := python(t, "httptools", "pip", "hatchling", "build"), packPrograms(t), withoutPrograms(t)
 	sh.run(typeScript(t), "npm", "pack", "--ignore-scripts", "--pack-destination", dist)
 	sh.run(dist, base, "-m", "build", "--no-isolation", "--wheel", "--outdir", dist, inRepository(t, "sdk/python"))
 	addEmptyWheel(t, dist, "anyio", "4.0.0")
-	addEmptyWheel(t, dist, "httpx", "0.28.1")
+	addEmptyWheel(t, dist, "httptools", "0.7.1")
 	release := httptest.NewServer(http.FileServer(http.Dir(dist)))
 	t.Cleanup(release.Close)
 

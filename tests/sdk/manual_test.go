@@ -68,7 +68,7 @@ disallow_untyped_calls = false
 
 func TestTheManualPassesMypy(t *testing.T) {
 	t.Parallel()
-	program, root := python(t, "httpx", "mypy", "pytest", "flask", "stripe", "fastapi", "openai", "opentelemetry", "redis"), t.TempDir()
+	program, root := python(t, "httptools", "mypy", "pytest", "flask", "stripe", "fastapi", "openai", "opentelemetry", "redis"), t.TempDir()
 	files := saveExamples(t, root, map[string]string{"python": ".py"})
 	// mypy takes all files at once only if their modules have different names. So it finds a page's
 	// other examples in a folder of their own.

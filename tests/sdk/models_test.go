@@ -68,7 +68,7 @@ func TestModels(t *testing.T) {
 		t.Run(example, func(t *testing.T) {
 			var command, want []string
 			if filepath.Ext(example) == ".py" {
-				command = []string{python(t, "httpx", "openai"), "ask_model.py"}
+				command = []string{python(t, "httptools", "openai"), "ask_model.py"}
 			} else {
 				command = []string{"node", "ask_model.mjs", filepath.Join(typeScript(t), "examples", example)}
 			}

@@ -76,7 +76,7 @@ func installAndUse(t *testing.T, program, source string) {
 func TestTheWheelWorksOutsideTheCheckout(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	program, dist := python(t, "httpx", "pytest", "pip", "hatchling", "build"), t.TempDir()
+	program, dist := python(t, "httptools", "pytest", "pip", "hatchling", "build"), t.TempDir()
 	newShell(t).run(dist, program, "-m", "build", "--no-isolation", "--wheel", "--outdir", dist, inRepository(t, "sdk/python"))
 	installAndUse(t, program, onlyFile(t, dist, "ballastdb-*-py3-none-any.whl"))
 }
@@ -84,7 +84,7 @@ func TestTheWheelWorksOutsideTheCheckout(t *testing.T) {
 func TestPipInstallsFromGit(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	program := python(t, "httpx", "pytest", "pip", "hatchling")
+	program := python(t, "httptools", "pytest", "pip", "hatchling")
 	installAndUse(t, program, "ballastdb @ "+gitURL(t, "sdk/python")+"#subdirectory=sdk/python")
 }
 

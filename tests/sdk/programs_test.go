@@ -101,7 +101,7 @@ func TestNPMInstallsThePrograms(t *testing.T) {
 func TestPipInstallsThePrograms(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	base, dist, project, sh := python(t, "httpx", "pytest", "pip", "hatchling", "build"), packPrograms(t), t.TempDir(), withoutPrograms(t)
+	base, dist, project, sh := python(t, "httptools", "pytest", "pip", "hatchling", "build"), packPrograms(t), t.TempDir(), withoutPrograms(t)
 	sh.run(dist, base, "-m", "build", "--no-isolation", "--wheel", "--outdir", dist, inRepository(t, "sdk/python"))
 	sh.run(project, base, "-m", "venv", "--system-site-packages", "--without-pip", "installed")
 	program := filepath.Join(project, "installed/bin/python") // the environment is not activated

@@ -19,7 +19,7 @@ import (
 func TestRentalsAreBilledExactly(t *testing.T) {
 	t.Parallel()
 	const customers, machines, funds = 50, 500, 1000_00
-	program, root := python(t, "httpx"), t.TempDir()
+	program, root := python(t, "httptools"), t.TempDir()
 	saveExamples(t, root, map[string]string{"python": ".py"})
 	folder := filepath.Join(root, "docs_recipes_rent_by_time_md")
 	s := openShop(t, testcluster.Options{TLS: true})

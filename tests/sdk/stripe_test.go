@@ -10,7 +10,7 @@ import (
 func TestStripeStories(t *testing.T) {
 	t.Parallel()
 	const release = "3dc42bed"
-	program, library, released := python(t, "httpx", "flask", "stripe"), typeScript(t), t.TempDir()
+	program, library, released := python(t, "httptools", "flask", "stripe"), typeScript(t), t.TempDir()
 	dependOn(t, "examples/stripe-python")
 	sh, archive := newShell(t, "PYTHON="+program, "RELEASED_SOURCE="+released), filepath.Join(released, "recipes.tar")
 	sh.run(inRepository(t, "."), "git", "archive", "--output", archive, release, "examples/stripe-python", "sdk/typescript/examples")

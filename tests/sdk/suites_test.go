@@ -7,14 +7,14 @@ import (
 
 func TestPython(t *testing.T) {
 	t.Parallel()
-	program := python(t, "httpx", "pytest", "opentelemetry")
+	program := python(t, "httptools", "pytest", "opentelemetry")
 	dependOn(t, "docs/recipes/tracing.md", "docs/guides/python.md")
 	t.Log(newShell(t).run(inRepository(t, "sdk/python"), program, "-m", "pytest", "-q", "-p", "no:cacheprovider"))
 }
 
 func TestPythonExamples(t *testing.T) {
 	t.Parallel()
-	program := python(t, "httpx", "pytest", "flask", "stripe")
+	program := python(t, "httptools", "pytest", "flask", "stripe")
 	folders := []string{"examples/media-python", "examples/plans-python", "examples/stripe-python"}
 	dependOn(t, folders...)
 	sh := newShell(t, "PYTHONPATH="+inRepository(t, "sdk/python/src"))

@@ -1,14 +1,14 @@
+import http.client
 import json
 import threading
 import time
 import uuid
 from collections.abc import Callable, Iterator
-from contextlib import suppress
+from contextlib import closing, suppress
 from dataclasses import dataclass, field
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any, TypeVar
 
-import httpx
 import pytest
 
 from ballast import Ballast, NotDoneError, UnknownOutcomeError
@@ -91,6 +91,16 @@ def other(cluster: Cluster) -> Iterator[Proxy]:
     yield from _run_proxy(cluster)
 
 
+def ask(
+    cluster: Cluster, method: str, path: str, body: bytes = b"", headers: dict[str, str] | None = None
+) -> tuple[int, Any]:
+    """Sends one request without the library."""
+    with closing(http.client.HTTPConnection(cluster.url.removeprefix("http://"), timeout=60)) as member:
+        member.request(method, path, body, headers or {})
+        response = member.getresponse()
+        return response.status, json.loads(response.read())
+
+
 def _run_proxy(cluster: Cluster) -> Iterator[Proxy]:
     proxy = Proxy()
 
@@ -100,8 +110,7 @@ def _run_proxy(cluster: Cluster) -> Iterator[Proxy]:
             headers = {name: value for name, value in self.headers.items() if name.startswith("Idempotency")}
 
             def forward() -> tuple[int, Any]:
-                response = member.request(self.command, self.path, content=content, headers=headers)
-                return response.status_code, response.json()
+                return ask(cluster, self.command, self.path, content, headers)
 
             proxy.seen.append(
                 request := Seen(self.path, headers, dict(self.headers), content, forward, self.wfile.write)
@@ -126,8 +135,7 @@ def _run_proxy(cluster: Cluster) -> Iterator[Proxy]:
         def log_message(self, *_: object, **__: object) -> None:
             pass
 
-    member = httpx.Client(base_url=cluster.url, trust_env=False, verify=False, timeout=60)
-    with member, ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
+    with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
         proxy.url = f"http://127.0.0.1:{server.server_port}"
         threading.Thread(target=server.serve_forever, args=[0.01]).start()
         yield proxy

@@ -61,7 +61,12 @@ async def make(call: str, account: str, job: str = "", **given: Any) -> dict[str
         case "leave":
             await jobs.pop(job).__aexit__()
         case "finish":
-            charge = await jobs[job].charge(given["amount"], rounding=given.get("rounding"))
+            try:
+                charge = await jobs[job].charge(given["amount"], rounding=given.get("rounding"))
+            except Exception as error:
+                if given.get("escapes"):
+                    await jobs.pop(job).__aexit__(type(error), error)
+                raise
             await jobs.pop(job).__aexit__()
             return told(charge)
         case "charge":

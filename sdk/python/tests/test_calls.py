@@ -16,8 +16,8 @@ from decimal import Decimal
 from pathlib import Path
 from typing import Any
 
-import httpx
 import pytest
+from conftest import ask
 
 import ballast
 from ballast import AsyncBallast, Ballast
@@ -31,7 +31,7 @@ def test_generated_code_is_current() -> None:
 
 
 def test_each_route_of_the_member_has_a_method(cluster: Cluster) -> None:
-    paths = httpx.get(f"{cluster.url}/v1/openapi.json", trust_env=False).json()["paths"]
+    paths = ask(cluster, "GET", "/v1/openapi.json")[1]["paths"]
     del paths["/v1/batch"]
     for route in (route for verbs in paths.values() for route in verbs.values()):
         name = re.sub("[A-Z]", r"_\g<0>", route["operationId"]).lower()
@@ -201,12 +201,15 @@ def test_what_is_dropped_closes_its_connections(cluster: Cluster, alice: str) ->
     next(feed)
     client.get_account(alice)
     [session] = client._sessions.values()
-    connections = session._members.http._transport._pool.connections  # type: ignore[attr-defined]
-    assert len(connections) == 2
+    connections, direct = session._members.pool._open, session._members._direct
+    for _ in range(100):  # on a busy machine, the event loop may take the connection over
+        if client.get_account(alice) and direct._idle:
+            break
+    assert any(connection.exchange for connection in connections.copy())
     del feed
-    wait_until(lambda: any(connection.is_closed() for connection in connections))
+    wait_until(lambda: not any(connection.exchange for connection in connections.copy()))
     del client
-    wait_until(lambda: all(connection.is_closed() for connection in connections))
+    wait_until(lambda: not connections and not direct._idle)
 
 
 def wait_until(holds: Callable[[], bool]) -> None:
@@ -216,7 +219,9 @@ def wait_until(holds: Callable[[], bool]) -> None:
         time.sleep(0.005)
 
 
-@pytest.mark.parametrize("settings", [{"url": "bank-1:7431"}, {"url": []}, {"token": "a\nb"}, {"timeout": 0}])
+@pytest.mark.parametrize(
+    "settings", [{"url": "bank-1:7431"}, {"url": []}, {"url": "http://bank-1:port"}, {"token": "a\nb"}, {"timeout": 0}]
+)
 def test_wrong_settings_fail_at_once(settings: Any) -> None:
     with pytest.raises(ValueError):
         Ballast(**settings)

@@ -139,7 +139,8 @@ def test_workers_report_a_loss_once_and_leave_damaged_files(
         (tmp_path / f"{n}.charge").write_text(text)
     for file in tmp_path.iterdir():
         os.utime(file, (0, 0))
-    for worker in [Ballast(cluster.url, charges_dir=tmp_path, on_uncharged=lost.append) for _ in range(3)]:
+    recover(proxy)
+    for worker in [Ballast(proxy.url, charges_dir=tmp_path, on_uncharged=lost.append) for _ in range(3)]:
         worker.close()
     assert [charge.uncharged for charge in lost] == [Decimal(2)]
     assert cluster.client.get_account(alice).posted == 0
@@ -190,14 +191,15 @@ def test_reads_with_short_deadlines_leave_a_silent_member(cluster: Cluster, alic
 
 
 def test_a_refund_outlasts_an_outage_and_waits_for_its_charge(
-    proxy: Proxy, cluster: Cluster, client: Ballast, alice: str, tmp_path: Path
+    proxy: Proxy, client: Ballast, alice: str, tmp_path: Path
 ) -> None:
     fail_with(proxy, 401, "unauthenticated")
     with Ballast(proxy.url, charges_dir=tmp_path) as first:
         assert first.queue_refund(f"{alice}-job", amount="0.10").pending
     for file in tmp_path.iterdir():
         os.utime(file, (time.time() - 6,) * 2)
-    with Ballast(cluster.url, charges_dir=tmp_path) as second:
+    recover(proxy)
+    with Ballast(proxy.url, charges_dir=tmp_path) as second:
         rest = second.queue_refund(f"{alice}-job", amount="0.20")
         assert (rest.pending, type(rest.error), rest.refund_of) == (True, ballast.UnknownEntryError, f"{alice}-job")
         client.debit(alice, "1.00", id=f"{alice}-job")

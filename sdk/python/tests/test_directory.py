@@ -11,12 +11,11 @@ from conftest import Proxy, problem
 
 import ballast
 from ballast import Ballast
-from ballast.testing import Cluster
 
 
 @pytest.mark.parametrize("has_died", [False, True])
 def test_charges_need_no_hard_links(
-    proxy: Proxy, cluster: Cluster, alice: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, has_died: bool
+    proxy: Proxy, alice: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, has_died: bool
 ) -> None:
     def refuse(*_: object, **__: object) -> None:
         raise OSError(errno.ENOTSUP, os.strerror(errno.ENOTSUP))
@@ -31,6 +30,7 @@ def test_charges_need_no_hard_links(
         file.with_suffix(".uncharged").touch()
 
     lost: list[ballast.Charge] = []
-    Ballast(cluster.url, charges_dir=tmp_path, on_uncharged=lost.append).close()
+    proxy.then = lambda request: request.forward()
+    Ballast(proxy.url, charges_dir=tmp_path, on_uncharged=lost.append).close()
     assert [charge.uncharged for charge in lost] == ([] if has_died else [Decimal(2)])
     assert [json.loads(note.read_text())["uncharged"] for note in tmp_path.iterdir()] == ["2.00"]

@@ -28,7 +28,7 @@ def test_a_dropped_client_is_freed_although_its_options_refer_to_it(
     [session] = service.client._sessions.values()
     reference = weakref.ref(service)
     del service
-    until(lambda: gc.collect() >= 0 and reference() is None and session._members.http.is_closed)
+    until(lambda: gc.collect() >= 0 and reference() is None and session._members.pool.is_closed)
 
 
 @pytest.mark.parametrize("has_directory", [False, True])
@@ -46,4 +46,4 @@ def test_a_dropped_client_sends_its_pending_charges(
     gc.collect()
     proxy.then = forward
     until(lambda: client.get_account(alice).posted == Decimal("9.00"))
-    until(lambda: gc.collect() >= 0 and session._members.http.is_closed)
+    until(lambda: gc.collect() >= 0 and session._members.pool.is_closed)

@@ -11,7 +11,8 @@ from typing import Any
 import pytest
 
 from ballast import AsyncBallast, UnavailableError, UnknownOutcomeError, _backlog, _batch
-from ballast._members import Members, Reply, Request
+from ballast._members import Members
+from ballast._request import Reply, Request
 
 URL = "http://127.0.0.1:1"
 

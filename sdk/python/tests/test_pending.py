@@ -12,6 +12,7 @@ from conftest import Proxy, problem, retried, until
 
 import ballast
 from ballast import Ballast, Charge, PendingChargeError
+from ballast.testing import Cluster
 
 
 def turn_away(proxy: Proxy) -> None:
@@ -22,11 +23,13 @@ def recover(proxy: Proxy) -> None:
     proxy.then = lambda request: request.forward()
 
 
-def test_a_charge_without_an_answer_raises_and_is_still_sent(proxy: Proxy, client: Ballast, alice: str) -> None:
+def test_a_charge_without_an_answer_raises_and_is_sent_if_its_block_goes_on(
+    proxy: Proxy, client: Ballast, alice: str
+) -> None:
     losses: list[Charge] = []
     with Ballast(proxy.url, on_uncharged=losses.append) as service:
-        advice = "Deliver the work, and never give it a new id"
-        with pytest.raises(PendingChargeError, match=advice) as raised, service.hold(alice, "1.00") as hold:
+        advice = "never give it a new id"
+        with service.hold(alice, "1.00") as hold, pytest.raises(PendingChargeError, match=advice) as raised:
             turn_away(proxy)
             hold.charge("0.40")
         error = pickle.loads(pickle.dumps(raised.value))
@@ -37,6 +40,54 @@ def test_a_charge_without_an_answer_raises_and_is_still_sent(proxy: Proxy, clien
         until(lambda: client.get_account(alice).posted == Decimal("9.60"))
     assert client.repeat_charge(error.request).error is None
     assert (client.get_account(alice).available, len(losses)) == (Decimal("9.60"), 1)
+
+
+def test_a_charge_whose_error_leaves_its_block_is_sent_no_more(proxy: Proxy, client: Ballast, alice: str) -> None:
+    with Ballast(proxy.url) as service:
+        with pytest.raises(PendingChargeError) as raised, service.hold(alice, "1.00") as hold:
+            turn_away(proxy)
+            try:
+                hold.charge("0.40")
+            finally:  # the queue's own try is under way when the error leaves the block
+                proxy.then, tries = lambda _: problem(503, "unavailable"), len(proxy.seen)
+                until(lambda: len(proxy.seen) > tries + 1)
+        assert service.charge_stats().pending == 0
+        tries = proxy.count("/v1/charges")
+        proxy.then = lambda request: request.forward() if proxy.count("/v1/charges") > tries + 1 else None
+    assert client.get_account(alice).posted == 10
+    assert client.repeat_charge(raised.value.request).error is None
+    assert client.get_account(alice).available == Decimal("9.60")
+
+
+@pytest.mark.parametrize("has_directory", [False, True])
+def test_a_wrong_cost_books_nothing_and_can_be_corrected(
+    cluster: Cluster, alice: str, tmp_path: Path, has_directory: bool
+) -> None:
+    losses: list[Charge] = []
+    with Ballast(cluster.url, on_uncharged=losses.append, charges_dir=tmp_path if has_directory else "") as service:
+        with pytest.raises(ballast.InvalidRequestError, match="rounding"):
+            service.charge(alice, "4.005")
+        with service.hold(alice, "5.00", timeout="300ms") as hold:
+            with pytest.raises(ballast.InvalidRequestError):
+                hold.charge("4.005")
+            account = service.get_account(alice)
+            assert (account.posted, account.held) == (Decimal(10), Decimal(5))
+            until(lambda: service.get_account(alice).version > account.version)  # the hold is still extended
+            assert hold.charge("4.00").error is None
+        with pytest.raises(ballast.InvalidRequestError), service.hold(alice, "5.00") as hold:
+            hold.charge("4.005")
+        assert (service.get_account(alice).available, losses, list(tmp_path.iterdir())) == (Decimal(6), [], [])
+
+
+def test_rounding_reads_an_account_at_most_once(proxy: Proxy, alice: str) -> None:
+    with Ballast(proxy.url) as service, service.hold(alice, "1.00") as hold:
+        assert hold.charge("0.401", rounding="up").amount == Decimal("0.41")
+    with Ballast(proxy.url) as service:
+        assert service.charge(alice, "1.000", rounding="up").error is None
+    assert proxy.count("/v1/accounts") == 0
+    with Ballast(proxy.url) as service:
+        assert {service.charge(alice, "0.409", rounding="down").amount for _ in range(3)} == {Decimal("0.40")}
+    assert proxy.count("/v1/accounts") == 1
 
 
 def test_a_refund_that_must_wait_raises(client: Ballast, alice: str) -> None:

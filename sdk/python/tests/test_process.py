@@ -65,7 +65,7 @@ def test_a_generator_may_be_collected_in_the_librarys_thread(cluster: Cluster, c
             cycle.append(answer(cycle, cost))
             next(cycle[0])
         del cycle
-        ballast._loop.run(collect())
+        ballast._loop.run(collect(), inline=False)
     """
     run(cluster.url, alice, program)
     assert client.get_account(alice).available == Decimal("9.60")
@@ -113,7 +113,7 @@ def test_a_generator_may_be_collected_while_a_line_is_logged(cluster: Cluster, c
     program = """
         import gc, logging, os
 
-        logging.basicConfig(level=logging.INFO, filename=os.devnull)  # httpx logs each request
+        logging.basicConfig(level=logging.DEBUG, filename=os.devnull)  # the library logs each request
         answers = []
 
         def words():
@@ -144,7 +144,7 @@ def test_a_call_gives_up_on_a_thread_that_is_blocked(cluster: Cluster, client: B
     program = """
         import logging, os
 
-        logging.basicConfig(level=logging.INFO, filename=os.devnull)
+        logging.basicConfig(level=logging.DEBUG, filename=os.devnull)
         ballast._loop.STALL_SECONDS = 1
         try:
             with logging.root.handlers[0].lock:
@@ -214,3 +214,29 @@ def test_a_forked_worker_ends_its_meters_and_holds(cluster: Cluster, client: Bal
     run(cluster.url, alice, program)
     account = client.get_account(alice)
     assert (account.posted, account.held) == (Decimal("9.50"), Decimal(0))
+
+
+def test_an_interrupt_keeps_a_charge_and_voids_a_new_hold(cluster: Cluster, client: Ballast, alice: str) -> None:
+    program = """
+        import contextlib, unittest.mock
+        from ballast._direct import DirectConnection
+
+        def interrupted(call):
+            with unittest.mock.patch.object(DirectConnection, "wait", side_effect=KeyboardInterrupt):
+                for _ in range(100):  # on a busy machine, the event loop may have to make a call
+                    with contextlib.suppress(KeyboardInterrupt):
+                        call()
+                        continue
+                    return
+            raise AssertionError("no call was made in its caller's thread")
+
+        def hold():
+            with ballast.hold(alice, "2.00"):
+                pass
+
+        ballast.get_account(alice)
+        interrupted(hold)
+        interrupted(lambda: ballast.charge(alice, "0.40", id=alice))
+    """
+    run(cluster.url, alice, program)
+    assert client.get_account(alice).available == Decimal("9.60")

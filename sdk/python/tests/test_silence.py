@@ -14,7 +14,8 @@ from conftest import Answer, Proxy, Seen, problem, until
 
 import ballast
 from ballast import AsyncBallast, Ballast, _session
-from ballast._members import Members, Reply
+from ballast._members import Members
+from ballast._request import Reply
 from ballast.testing import Cluster
 
 PROBE = "/v1/clock"

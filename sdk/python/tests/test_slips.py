@@ -1,9 +1,11 @@
 """Values that a careless conversion would turn into another valid request."""
 
 import decimal
+from collections.abc import Callable
 from datetime import timedelta
 
 import pytest
+from conftest import Proxy
 
 from ballast import Ballast, InvalidRequestError
 
@@ -33,8 +35,32 @@ def test_a_cost_may_have_any_number_of_decimal_places(client: Ballast, alice: st
     with client.hold(alice, "1.00") as hold:
         assert str(hold.charge("0.1" + "0" * 60 + "1", rounding="up").amount) == "0.11"
     assert str(client.charge(alice, "0.0" + "9" * 60, rounding="down").amount) == "0.09"
-    with pytest.raises(InvalidRequestError, match=r"0\.10 was charged"):
+    with pytest.raises(InvalidRequestError, match="Nothing was charged"):
         client.charge(alice, tenth)
-    assert str(client.get_account(alice).available) == "9.60"
+    assert str(client.get_account(alice).available) == "9.70"
     with pytest.raises(ValueError, match="40 after it"):
         client.meter(alice, step=tenth)
+
+
+def test_half_of_a_character_is_refused_in_names_and_replaced_in_free_text(proxy: Proxy, alice: str) -> None:
+    half = "\ud83d"
+    with Ballast(proxy.url) as client:
+        slips: list[Callable[[], object]] = [
+            lambda: client.credit(alice + half, "1.00"),
+            lambda: client.get_account(alice + half),
+            lambda: client.charge(alice + half, "1.00"),
+            lambda: client.charge(alice, "1.00", hold=half),
+            lambda: client.charge(alice, "1.00", code=half),
+            lambda: client.hold(alice + half, "1.00"),
+            lambda: client.queue_refund(half),
+            lambda: client.set_labels(alice, labels={half: "a"}),
+        ]
+        for slip in slips:
+            with pytest.raises(ValueError, match="half of a character"):
+                slip()
+        assert not proxy.seen
+        with client.hold(alice, "1.00", reference=alice + half) as hold:
+            assert hold.charge("0.40").error is None
+        assert {entry.reference for entry in client.find(alice + half).entries} == {alice + "\ufffd"}
+        client.set_labels(alice, labels={"name": half})
+        assert client.get_account(alice).labels == {"name": "\ufffd"}

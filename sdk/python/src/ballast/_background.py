@@ -2,10 +2,13 @@
 
 import asyncio
 import logging
-from collections.abc import Callable, Coroutine
+from collections.abc import AsyncGenerator, Callable, Coroutine
+from contextlib import suppress
 from typing import Any, TypeVar
 
 import anyio
+
+from ._inline import resolve
 
 T = TypeVar("T")
 
@@ -38,14 +41,41 @@ def start(
     return task
 
 
-async def result_of(task: asyncio.Task[T], what: str) -> T:
+async def result_of(task: asyncio.Task[T], what: str, on_cancel: Callable[[], object] | None = None) -> T:
     """Waits for the task. If the caller is cancelled, the task goes on, and its failure is logged."""
+    ended = task.get_loop().create_future()
+    task.add_done_callback(lambda _: resolve(ended))
     try:
-        await asyncio.wait([task])
+        await ended
     except asyncio.CancelledError:
         task.add_done_callback(lambda _: log_failure(what, task.exception()))
+        if on_cancel:
+            on_cancel()
         raise
     return task.result()
+
+
+def end_with_loop(task: asyncio.Task[Any]) -> None:
+    """Cancels and awaits even a task that began after asyncio.run had cancelled all others, such as a last void.
+
+    asyncio.run closes the open generators last, so a generator stays open while the task runs.
+    """
+
+    async def guard() -> AsyncGenerator[None, None]:
+        try:
+            yield
+        except GeneratorExit:
+            task.remove_done_callback(advance)
+            task.cancel()
+            await asyncio.wait([task])
+
+    def advance(_: object = None) -> None:
+        with suppress(StopIteration, StopAsyncIteration):
+            generator.asend(None).send(None)
+
+    generator = guard()
+    advance()
+    task.add_done_callback(advance)
 
 
 def log_failure(what: str, error: BaseException | None) -> None:

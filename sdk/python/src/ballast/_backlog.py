@@ -10,8 +10,9 @@ from collections import deque
 from collections.abc import Iterable
 from typing import Any, NamedTuple
 
-from ._members import Reply, Request, not_sent
 from ._outage import PATIENCE
+from ._request import Reply, Request, not_sent
+from ._timers import Timer
 
 PERIOD = 1.0
 REVIEW_EVERY = 0.25
@@ -35,7 +36,7 @@ class Backlog:
         self._period_began, self._answers = 0.0, 0
         self._paces = deque([0.0], maxlen=2)
         """The seconds per answer in the last two periods. A stall spoils only one period."""
-        self._timer: asyncio.TimerHandle | None = None
+        self._timer: Timer | None = None
 
     def __len__(self) -> int:
         return len(self._calls)
@@ -46,7 +47,7 @@ class Backlog:
             self._has_shed = self._newest_first = False
             self._begin_period(now, 0.0)
         self._calls.append(Waiting(request, future := loop.create_future(), now))
-        self._timer = self._timer or loop.call_later(REVIEW_EVERY, self._review)
+        self._timer = self._timer or Timer(REVIEW_EVERY, self._review)
         return future
 
     def take(self, most: int, most_bytes: int = 0) -> list[Waiting]:
@@ -83,7 +84,7 @@ class Backlog:
         """Sheds what is overdue, and decides the order of the rest."""
         now, pace = time.monotonic(), min(self._paces)
         self._calls = deque(call for call in self._calls if self._still_waits(call, now))
-        self._timer = asyncio.get_running_loop().call_later(REVIEW_EVERY, self._review) if self._calls else None
+        self._timer = Timer(REVIEW_EVERY, self._review) if self._calls else None
         # Passing over a call any sooner could begin an outage for bill_later.
         may_reorder = self._has_shed or (bool(self._calls) and now - self._calls[0].since >= PATIENCE)
         positions = enumerate(self._calls, self._in_flight + 1)

@@ -10,13 +10,11 @@ import math
 import time
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
-from typing import TypeVar
+from functools import partial
 
-import anyio
-
+from ._http import Exchange
+from ._timers import Timer
 from ._watchdog import GRACE, MOST_PATIENCE, Peers, SilenceError, dismiss
-
-T = TypeVar("T")
 
 MAX_RESENDS = 4
 """After so many resends, a request is left to finish, because it may be only slow."""
@@ -24,10 +22,12 @@ MAX_RESENDS = 4
 
 @dataclass(eq=False, slots=True)
 class _Wait:
-    scope: anyio.CancelScope
+    exchange: Exchange
+    heartbeat: float
     resend_at: float
     """From this time on, the request may be abandoned."""
     on_overtaken: Callable[[], None] | None
+    timer: Timer | None = None
 
 
 class BalancerWatchdog:
@@ -41,37 +41,35 @@ class BalancerWatchdog:
 
     async def wait(
         self,
-        answer: Awaitable[T],
+        exchange: Exchange,
         heartbeat: float = 0,
         resends: int = 0,
         on_overtaken: Callable[[], None] | None = None,
-    ) -> T:
-        """Returns the answer, or raises SilenceError. It calls `on_overtaken` if a later probe is answered first."""
-        begun, loop = time.monotonic(), asyncio.get_running_loop()
-        patience = self._peers.patience(heartbeat)
+    ) -> None:
+        """Waits for the exchange, or fails it with a SilenceError.
+
+        It calls `on_overtaken` if a later probe is answered first.
+        """
+        begun, patience = exchange.begun, self._peers.patience(heartbeat)
         backoff = self._peers.least_patience * 2**resends if resends < MAX_RESENDS else math.inf
-        wait = _Wait(anyio.CancelScope(), begun + backoff, on_overtaken)
-        timer: asyncio.TimerHandle
+        wait = _Wait(exchange, heartbeat, begun + backoff, on_overtaken)
+        wait.timer = Timer(begun + patience - time.monotonic(), partial(self._check, wait))
+        try:
+            await exchange.wait()
+        finally:
+            wait.timer.cancel()
+            self._overdue.discard(wait)
+            if self._probes and not self._overdue:
+                self.disarm()
+        if not heartbeat and not exchange.error:
+            # Answers that waited for an election must not delay the search for stuck requests.
+            self._peers.latencies.append(min(time.monotonic() - begun, patience / 2))
 
-        def check() -> None:
-            nonlocal timer
-            self._overdue.add(wait)
-            self._start_probe()
-            timer = loop.call_later(self._peers.bounded((time.monotonic() - begun - heartbeat) / 4), check)
-
-        timer = loop.call_later(patience, check)
-        with wait.scope:
-            try:
-                result = await answer
-            finally:
-                timer.cancel()
-                self._overdue.discard(wait)
-                if not self._overdue:
-                    self.disarm()
-            if not heartbeat:  # answers that waited for an election must not delay the search for stuck requests
-                self._peers.latencies.append(min(time.monotonic() - begun, patience / 2))
-            return result
-        raise SilenceError("a member behind this URL is silent")
+    def _check(self, wait: _Wait) -> None:
+        self._overdue.add(wait)
+        self._start_probe()
+        pause = self._peers.bounded((time.monotonic() - wait.exchange.begun - wait.heartbeat) / 4)
+        wait.timer = Timer(pause, partial(self._check, wait))
 
     def disarm(self) -> None:
         dismiss(self._probes)
@@ -93,4 +91,4 @@ class BalancerWatchdog:
             if wait.on_overtaken:
                 wait.on_overtaken()
             if silent and time.monotonic() >= wait.resend_at:
-                wait.scope.cancel()
+                wait.exchange.fail(SilenceError("a member behind this URL is silent"))

@@ -5,7 +5,9 @@ from collections import defaultdict
 from collections.abc import Callable
 
 from ._backlog import Backlog, Waiting
-from ._members import Members, Reply, Request, no_answer
+from ._cluster import Binding
+from ._members import CANCELLED, Members
+from ._request import Reply, Request, no_answer
 from ._wire import is_fragile, to_json
 
 # Batches are small enough that this process prepares one while the cluster works on another.
@@ -46,9 +48,11 @@ class _Queue:
         return future
 
     def _start_sender(self, _ended: object = None) -> None:
+        if not self._queue:
+            return
         self._senders = [task for task in self._senders if not task.done()]
         self._overtaken.intersection_update(self._senders)
-        if self._queue and len(self._senders) < min(MAX_IN_FLIGHT + len(self._overtaken), MAX_WITH_OVERTAKEN):
+        if len(self._senders) < min(MAX_IN_FLIGHT + len(self._overtaken), MAX_WITH_OVERTAKEN):
             self._senders.append(task := asyncio.create_task(self._drain()))
             # A program that ends cancels all tasks, and then waits for its blocks to void their holds.
             task.add_done_callback(self._start_sender)
@@ -60,11 +64,12 @@ class _Queue:
             self._overtaken.add(sender)
             self._start_sender()
 
-        while sender not in self._overtaken and (batch := self._take()):
-            replies = [no_answer("The request was cancelled.", None)] * len(batch)
+        while self._queue and sender not in self._overtaken and (batch := self._take()):
+            replies: list[Reply] = []
             try:
                 replies = await self._send([call.request for call in batch], on_overtaken)
             finally:
+                replies = replies or [no_answer(CANCELLED, None)] * len(batch)
                 for (request, future, _), reply in zip(batch, replies, strict=True):
                     if request.delivery:
                         request.delivery.end_try(reply)
@@ -77,10 +82,14 @@ class _Queue:
     def _take(self) -> list[Waiting]:
         """Removes the next batch from the queue. It is half as large while changes that finish work pile up."""
         gives_way = any(len(other._queue) > MAX_IN_FLIGHT * MAX_REQUESTS for other in self._gives_way_to)
-        batch = self._queue.take(MAX_REQUESTS // 2 if gives_way else MAX_REQUESTS, MAX_BYTES)
-        for call in batch:
+        batch, home = [], self._members.cluster.home
+        for call in self._queue.take(MAX_REQUESTS // 2 if gives_way else MAX_REQUESTS, MAX_BYTES):
+            if obstacle := call.request.address_to(home):
+                call.future.set_result(obstacle)
+                continue
             if call.request.delivery:
                 call.request.delivery.begin_try()
+            batch.append(call)
         return batch
 
     async def _send(self, requests: list[Request], on_overtaken: Callable[[], None]) -> list[Reply]:
@@ -96,8 +105,8 @@ def _combined(requests: list[Request]) -> Request:
         for r in requests
     )
     deadline, try_timeout = max(r.deadline for r in requests), max(r.try_timeout for r in requests)
-    resends = max(r.resends for r in requests)
-    return Request("POST", "/v1/batch", b'{"requests":[%b]}' % items, deadline, try_timeout, resends=resends)
+    body, resends, binding = b'{"requests":[%b]}' % items, max(r.resends for r in requests), Binding(requests[0].home)
+    return Request("POST", "/v1/batch", body, deadline, try_timeout, resends=resends, binding=binding)
 
 
 def _split(reply: Reply, count: int) -> list[Reply]:

@@ -24,14 +24,19 @@ class Inbox:
     """The callbacks that one thread is to run. It needs no lock, because only one side can remove a callback."""
 
     def __init__(self) -> None:
-        self.bell = threading.Event()
+        self._bell = threading.Lock()  # much cheaper than an Event; it is unlocked once it has rung
+        self._bell.acquire()
         self._jobs: deque[Callable[[], None]] = deque()
         self._is_closed = False
+
+    def ring(self) -> None:
+        with suppress(RuntimeError):  # it has rung already
+            self._bell.release()
 
     def offer(self, job: Callable[[], None]) -> bool:
         """Returns False if the thread has gone."""
         self._jobs.append(job)
-        self.bell.set()
+        self.ring()
         if self._is_closed:
             with suppress(ValueError):
                 self._jobs.remove(job)
@@ -40,8 +45,7 @@ class Inbox:
 
     def serve(self, timeout: float) -> bool:
         """Waits for the bell, and runs what has come. Returns False if the bell has not rung."""
-        if has_rung := self.bell.wait(timeout):
-            self.bell.clear()
+        if has_rung := self._bell.acquire(timeout=timeout):
             self._run_jobs()
         return has_rung
 
@@ -50,8 +54,8 @@ class Inbox:
         self._run_jobs()
 
     def _run_jobs(self) -> None:
-        with suppress(IndexError):
-            while self._jobs:
+        while self._jobs:
+            with suppress(IndexError):
                 self._jobs.popleft()()
 
 

@@ -7,13 +7,13 @@ from collections.abc import AsyncIterator, Iterator, Sequence
 from contextlib import suppress
 from typing import Any
 
-from ._loop import change, run
+from ._cluster import DEV_URLS
+from ._http import address_of
+from ._loop import change, current, run
 from ._pages import AsyncPages, Pages, join_pages
 from ._session import AroundCall, Session, Settings, checked_id
 from ._token import Token
 from ._wire import Fields, Route
-
-DEV_CLUSTER = "http://127.0.0.1:7431,http://127.0.0.1:7432,http://127.0.0.1:7433"
 
 
 def _close_later(sessions: dict[asyncio.AbstractEventLoop, Session]) -> None:
@@ -33,12 +33,12 @@ class Connections:
 
     def session(self) -> Session:
         """Returns the session of the running event loop, because connections cannot move between loops."""
-        loop = asyncio.get_running_loop()
+        loop = current()
         if loop not in self.sessions:
             for other in list(self.sessions):
                 if other.is_closed():
                     self.sessions.pop(other, None)
-            self.sessions[loop] = Session(self._settings)
+            self.sessions.setdefault(loop, Session(self._settings))
         return self.sessions[loop]
 
     async def answer(self, route: Route, fields: Fields) -> Any:
@@ -59,10 +59,12 @@ class Client:
         timeout: float = 30,
         around_call: AroundCall | None = None,
     ) -> None:
-        url = os.environ.get("BALLAST_URL", DEV_CLUSTER) if url is None else url
+        url = os.environ.get("BALLAST_URL", ",".join(DEV_URLS)) if url is None else url
         urls = [one.strip().rstrip("/") for one in (url.split(",") if isinstance(url, str) else url)]
         if not urls or not all(one.startswith(("http://", "https://")) for one in urls):
             raise ValueError(f"Expected the members' HTTP addresses, such as https://bank-1:7431, but got {url!r}.")
+        for one in urls:
+            address_of(one)  # it raises for a wrong host or port
         if not timeout > 0:
             raise ValueError(f"The timeout must be more than 0 seconds, but is {timeout}.")
         ca = os.environ.get("BALLAST_CA", "") if ca is None else ca
@@ -121,4 +123,4 @@ class Caller(Client):
             return await anext(parts)
 
         while True:
-            yield run(next_part())
+            yield run(next_part(), inline=False)

@@ -3,13 +3,14 @@
 import hashlib
 import json
 from collections.abc import Awaitable, Callable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from decimal import ROUND_DOWN, ROUND_UP, Decimal
 from typing import Any, Literal, TypedDict, get_args
 
-from ._errors import BallastError, InvalidRequestError, PendingChargeError
+from ._errors import BallastError, PendingChargeError
 from ._session import MAX_ID_BYTES, checked_id
-from ._wire import EXACT, Fields, Route, Time, read_amount, to_json
+from ._unicode import checked_name
+from ._wire import EXACT, Fields, Route, Time, as_sent, read_amount, to_json
 from .types import AppliedAmount, Effect
 
 Call = Callable[[Route, Fields], Awaitable[Any]]
@@ -47,7 +48,7 @@ class ChargeOptions(BillOptions, total=False):
     event_time: Time
     """When the work was done, for reports by event time."""
     rounding: Rounding
-    """How to round a cost that has more decimal places than the ledger. Default: such a cost raises."""
+    """How to round a cost with more decimal places than the ledger. Default: it raises, and books nothing."""
 
 
 @dataclass(frozen=True)
@@ -100,7 +101,7 @@ class Bill:
     @property
     def is_capture(self) -> bool:
         """Reports whether the bill is from `hold.capture`, which has an id and conditions of its own."""
-        return self.capture.get("id") not in (None, derived_id(self.id, "/charge"))
+        return bool(self.capture) and self.capture.get("id") not in (None, derived_id(self.id, "/charge"))
 
     def outcome(self, **how: Any) -> Charge:
         about: Fields = {"amount": Decimal(self.amount), "refund_of": self.details.get("charge")} | how
@@ -123,8 +124,9 @@ def read_bill(text: str | bytes) -> Bill:
     if not ((read_amount(bill.amount) and is_charge) or is_refund):
         raise ValueError("a field is wrong")
     checked_id(bill.id)
+    checked_name("account", bill.account)
     checked_rounding(bill.rounding)
-    return bill
+    return replace(bill, details=as_sent(bill.details), capture=as_sent(bill.capture))
 
 
 def checked_rounding(rounding: Rounding | None) -> Rounding | None:
@@ -138,13 +140,6 @@ def raise_if_unsaved(charge: Charge) -> Charge:
     if isinstance(charge.error, PendingChargeError):
         raise charge.error
     return charge
-
-
-def raise_for_caller(charge: Charge) -> Charge:
-    """Raises also for a cost that the ledger cannot count, which is a mistake in the caller's program."""
-    if isinstance(charge.error, InvalidRequestError) and charge.error.field == "amount":
-        raise charge.error
-    return raise_if_unsaved(charge)
 
 
 @dataclass(frozen=True)

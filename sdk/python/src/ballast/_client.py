@@ -11,9 +11,9 @@ from typing import TYPE_CHECKING
 
 from . import _background
 from ._caller import Client, Connections
-from ._charge import Bill, Charge, ChargeOptions, checked_rounding, raise_for_caller, raise_if_unsaved, read_bill
+from ._charge import Bill, Charge, ChargeOptions, checked_rounding, raise_if_unsaved, read_bill
 from ._hold import AsyncHold, Hold
-from ._loop import run, run_or_send
+from ._loop import in_finalizer, run, run_or_send
 from ._meter import AsyncMeter, Meter, MeterOptions
 from ._methods import AsyncMethods, Methods
 from ._open_hold import OpenHold
@@ -22,6 +22,7 @@ from ._platform import check_lasts
 from ._queue import ChargeStats, Queue, QueueSettings
 from ._refund import QueueRefundOptions
 from ._session import AroundCall, checked_id
+from ._unicode import checked_name
 from ._wire import Amount, as_sent, read_amount, read_cost, to_text
 from .params import CreateHoldOptions
 
@@ -57,7 +58,7 @@ class _Charging(Client):
             Default: whether BALLAST_ALLOW_PLAINTEXT is 1.
         timeout: for how many seconds a call retries.
         around_call: returns a context manager, such as a span, in which a call runs with all its retries.
-        charges_dir: where pending charges outlive the process. Workers of one cluster can share it.
+        charges_dir: where pending charges outlive the process. Workers can share it.
             Default: BALLAST_CHARGES_DIR. Without it, a charge that has no answer raises a PendingChargeError.
         max_pending: with so many pending charges, new work is refused.
         on_uncharged: is called for delivered work that will not be booked, or whose charge has no answer and is on no
@@ -83,7 +84,8 @@ class _Charging(Client):
             check_lasts(directory)
         elif bill_later is not None:
             raise ValueError("bill_later needs a directory for charges. Pass charges_dir, or set BALLAST_CHARGES_DIR.")
-        self._queue_settings = QueueSettings(self._settings.urls, directory, max_pending, on_uncharged, bill_later)
+        urls, cluster = self._settings.urls, self._settings.cluster
+        self._queue_settings = QueueSettings(urls, cluster, directory, max_pending, on_uncharged, bill_later)
         self._queues: dict[int, Queue] = {}
         if directory:
             self._queue()  # it checks the settings, and sends what earlier workers have left
@@ -98,18 +100,12 @@ class _Charging(Client):
         call = self._connections.answer
         return self._queues.get(process) or self._queues.setdefault(process, Queue(call, self._queue_settings))
 
-    async def _charge(self, bill: Bill) -> Charge:
-        return raise_for_caller(await self._send(bill))
-
-    async def _repeat_charge(self, bill: Bill) -> Charge:
-        """Does not raise for a wrong cost, which the program that repeats a request cannot correct."""
-        return raise_if_unsaved(await self._send(bill))
-
-    async def _send(self, bill: Bill) -> Charge:
+    async def _charge(self, bill: Bill, is_awaited: bool = False) -> Charge:
+        """With `is_awaited`, it raises for a wrong cost. A program that repeats a request cannot correct the cost."""
         if bill.hold != "refund" and not Decimal(bill.amount):
             return bill.outcome() if bill.hold == "none" else await self._queue().release(bill)
         self._queue().admit()
-        return await self._queue().charge(bill)
+        return raise_if_unsaved(await self._queue().charge(bill, is_awaited=is_awaited))
 
     async def _close(self) -> None:
         await _background.finish(self._connections.answer)
@@ -124,9 +120,10 @@ def _bill(account: str, cost: Amount, options: ChargeOptions) -> Bill:
         raise TypeError(f"A charge has no option {min(unknown)}. It has: {known}.")
     details = as_sent({name: value for name, value in options.items() if name not in ("id", "hold", "rounding")})
     amount, rounding = to_text(read_cost(cost)), checked_rounding(options.get("rounding"))
+    account = checked_name("account", to_text(account))
     if options.get("hold") is None:
-        return Bill(checked_id(options.get("id")), to_text(account), amount, "none", details, rounding=rounding)
-    return Bill(checked_id(options["hold"]), to_text(account), amount, "maybe", details, rounding=rounding)
+        return Bill(checked_id(options.get("id")), account, amount, "none", details, rounding=rounding)
+    return Bill(checked_id(options["hold"]), account, amount, "maybe", details, rounding=rounding)
 
 
 def _repeat(request: str) -> Bill:
@@ -149,7 +146,8 @@ def _refund(charge: str, options: QueueRefundOptions) -> Bill:
     if "amount" in options and not amount:
         raise ValueError("The amount of a refund must be above 0. To refund all that is left, leave it out.")
     details = as_sent({name: value for name, value in options.items() if name not in ("id", "amount")})
-    return Bill(checked_id(options.get("id")), "", to_text(amount), "refund", details | {"charge": to_text(charge)})
+    details["charge"] = checked_name("charge", to_text(charge))
+    return Bill(checked_id(options.get("id")), "", to_text(amount), "refund", details)
 
 
 class Ballast(_Charging, Methods):
@@ -174,13 +172,11 @@ class Ballast(_Charging, Methods):
 
         If `max_pending` charges are pending, it raises an UnavailableError, and the charge is not kept.
         """
-        bill = _bill(account, cost, options)
-        return run_or_send(self._charge(bill), bill.id) or bill.outcome(pending=True)
+        return self._run_charge(_bill(account, cost, options), is_awaited=not in_finalizer())
 
     def repeat_charge(self, request: str) -> Charge:
-        """Sends the `request` of a pending charge, as `charge` would. The job is booked only once."""
-        bill = _repeat(request)
-        return run_or_send(self._repeat_charge(bill), bill.id) or bill.outcome(pending=True)
+        """Books a pending charge once, in this client's cluster. It takes a `request`, or a file's content."""
+        return self._run_charge(_repeat(request))
 
     def queue_refund(self, charge: str, **options: Unpack[QueueRefundOptions]) -> Charge:
         """Refunds a charge, and keeps the refund through an outage, as `charge` keeps a charge.
@@ -189,15 +185,17 @@ class Ballast(_Charging, Methods):
         its hold was voided, it was refused, or 7 days have passed. Without a directory, a refund that must wait raises
         a PendingChargeError.
         """
-        bill = _refund(charge, options)
-        return run_or_send(self._charge(bill), bill.id) or bill.outcome(pending=True)
+        return self._run_charge(_refund(charge, options))
+
+    def _run_charge(self, bill: Bill, is_awaited: bool = False) -> Charge:
+        return run_or_send(self._charge(bill, is_awaited), self._queue().call, bill.id) or bill.outcome(pending=True)
 
     def close(self) -> None:
         """Charges open meters, waits for the ends of holds, retries pending charges, and closes the connections.
 
         Other calls that still run fail, and a later call connects again.
         """
-        run(self._close())
+        run(self._close(), inline=False)
 
     def __enter__(self) -> Ballast:
         return self
@@ -219,11 +217,11 @@ class AsyncBallast(_Charging, AsyncMethods):
 
     async def charge(self, account: str, cost: Amount, **options: Unpack[ChargeOptions]) -> Charge:
         """Charges for delivered work, and ends its `hold` if you name one. See Ballast.charge."""
-        return await self._charge(_bill(account, cost, options))
+        return await self._charge(_bill(account, cost, options), is_awaited=True)
 
     async def repeat_charge(self, request: str) -> Charge:
         """Sends the `request` of a pending charge. See Ballast.repeat_charge."""
-        return await self._repeat_charge(_repeat(request))
+        return await self._charge(_repeat(request))
 
     async def queue_refund(self, charge: str, **options: Unpack[QueueRefundOptions]) -> Charge:
         """Refunds a charge, and keeps the refund through an outage. See Ballast.queue_refund."""

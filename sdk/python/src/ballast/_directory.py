@@ -13,14 +13,23 @@ from collections.abc import Iterable
 from contextlib import suppress
 from dataclasses import asdict
 from pathlib import Path
+from typing import NamedTuple
 
 from ._background import log
 from ._charge import VERSION, Bill, Charge, read_bill
+from ._cluster import Home
 from ._owner import Origin, Owner, read_origin
 from ._wire import to_json, to_text
 
 ADOPT_AFTER = 5.0
 """For so many seconds, a bill is left to the worker that wrote it."""
+
+
+class LeftOver(NamedTuple):
+    bill: Bill
+    file: Path
+    written: float
+    origin: Origin
 
 
 class Directory:
@@ -29,38 +38,39 @@ class Directory:
         self._path.mkdir(mode=0o700, parents=True, exist_ok=True)
         tempfile.TemporaryFile(dir=self._path).close()  # fail now, and not during an outage
         self._unreadable: set[Path] = set()
-        self.owner = Owner(self._path, urls, ADOPT_AFTER)
-        self.owner.open()
+        self.owner = Owner(urls)
+        self.needs_cluster_id = False
+        """A file of the last scan names a cluster, and the client has not reached its own cluster yet."""
 
-    def save(self, bill: Bill) -> Path:
+    def save(self, bill: Bill, home: Home) -> Path:
         """Returns the bill's file, which another worker may have written."""
-        self.owner.open()  # a closed client can be used again
-        file = self._path / f"{_stem(bill.id)}.charge"
-        if self._is_foreign(file):
-            file = file.with_stem(file.stem + self.owner.tag)
-        self._write(file, _to_json(bill, origin=self.owner.origin))
+        file = self._file(bill, ".charge", home)
+        self._write(file, _to_json(bill, origin=self.owner.origin(home).as_stored()))
         return file
 
-    def settle(self, bill: Bill, charge: Charge, file: Path | None) -> bool:
+    def settle(self, bill: Bill, charge: Charge, file: Path | None, home: Home) -> bool:
         """Removes a bill. It notes first what is uncharged, and returns False if another worker has done that."""
         is_first = True
         if charge.error:
-            note = self._path / f"{_stem(bill.id)}{'' if self.owner.is_alone else self.owner.tag}.uncharged"
+            note, origin = self._file(bill, ".uncharged", home), self.owner.origin(home).as_stored()
             try:
                 note.touch(0o600, exist_ok=False)
             except FileExistsError:
                 is_first = False
-            loss = _to_json(bill, uncharged=to_text(charge.uncharged), reason=charge.error.code)
+            loss = _to_json(bill, origin=origin, uncharged=to_text(charge.uncharged), reason=charge.error.code)
             self._write(note, loss)  # the first worker may have died before it wrote the note
         if file:
             file.unlink(missing_ok=True)
         return is_first
 
-    def left_over(self, known_ids: Iterable[str], most: int) -> list[tuple[Bill, Path, float]]:
-        """Returns bills that their workers have not settled, each with its file and the time of that file."""
-        self.owner.has_postponed = False
+    def left_over(self, known_ids: Iterable[str], most: int, home: Home) -> list[LeftOver]:
+        """Returns bills that their workers have not settled.
+
+        Before the cluster's first answer, it goes by addresses. The caller must check those origins before it sends.
+        """
+        self.needs_cluster_id = False
         known = set(map(_stem, known_ids))
-        found: list[tuple[Bill, Path, float]] = []
+        found: list[LeftOver] = []
         for file in self._path.glob("*.charge"):
             if len(found) >= most:
                 break
@@ -70,8 +80,14 @@ class Directory:
                 if abs(time.time() - (written := file.stat().st_mtime)) < ADOPT_AFTER:
                     continue
                 bill, origin = self._read(file)
-                if self.owner.may_send(origin, file):
-                    found.append((bill, file, written))
+                is_own = self.owner.owns(origin, home)
+                if is_own or (is_own is None and self.owner.has_address_of(origin)):
+                    found.append(LeftOver(bill, file, written, origin))
+                    known.add(_stem_of(file))
+                elif is_own is None:
+                    self.needs_cluster_id = True
+                else:
+                    self.owner.warn_once(origin, file)
             except FileNotFoundError:
                 pass  # another worker has settled it
             except (OSError, ValueError, TypeError) as error:
@@ -80,14 +96,13 @@ class Directory:
                 self._unreadable.add(file)
         return found
 
-    def _is_foreign(self, file: Path) -> bool:
-        """Reports whether the file exists, and may have another cluster's charge."""
-        try:
-            return not self.owner.owns(read_origin(file.read_bytes()))
-        except FileNotFoundError:
-            return False
-        except (ValueError, TypeError):
-            return True
+    def _file(self, bill: Bill, suffix: str, home: Home) -> Path:
+        """A new file has a tag, because two clusters' clients could both find the plain name free."""
+        plain = self._path / (_stem(bill.id) + suffix)
+        with suppress(FileNotFoundError, ValueError, TypeError):
+            if self.owner.owns(read_origin(plain.read_bytes()), home):
+                return plain
+        return plain.with_stem(plain.stem + self.owner.origin(home).tag)
 
     def _read(self, file: Path) -> tuple[Bill, Origin]:
         content = file.read_bytes()

@@ -75,6 +75,9 @@ class RefusedError(BallastError):
     """Ballast refused the change, and nothing moved. Each reason has a subclass.
 
     The same id gets the same refusal again. To try again on purpose, pass `retry_refused=True`.
+
+    Two refusals can follow a part that was booked: that of `refund_reference`, which gives the part in `refunded`,
+    and that of a meter's delivered cost under a debt limit, which gives the part in `available`.
     """
 
     def __init__(self, problem: dict[str, Any], id: str | None = None) -> None:
@@ -142,9 +145,11 @@ class UnknownOutcomeError(BallastError):
 
 
 class PendingChargeError(UnknownOutcomeError):
-    """A charge or a queued refund has no answer, and is on no disk. The client sends it only until the process ends.
+    """A charge or a queued refund has no answer, and is on no disk.
 
-    Deliver the work, store `request`, and pass it to `repeat_charge`. Never give the job a new id.
+    If this error leaves a hold's block, the work counts as failed, and the client sends the charge no more. Otherwise
+    the client sends it until the process ends. If you deliver the work, store `request`, and pass it to
+    `repeat_charge`. Never give the job a new id.
     """
 
     def __init__(self, problem: dict[str, Any], id: str | None = None) -> None:
@@ -186,6 +191,8 @@ def unknown_outcome(last: BallastError, id: str | None = None) -> UnknownOutcome
     id = id or last.id
     advice = f"Repeat the call with id={id!r}." if id else "Repeat the call."
     detail = f"The change may have taken effect, or may yet. {advice} The last try ended with: {last.code}."
+    if last.args[0].get("reason") in ("other_cluster", "cluster_gone"):
+        detail += f" {last.detail}"
     error = UnknownOutcomeError({"code": "outcome_unknown", "detail": detail}, id)
     error.__cause__ = last
     return error

@@ -6,10 +6,11 @@ that is out of reach delays no call.
 
 import asyncio
 import contextvars
+from contextlib import suppress
 from urllib.parse import quote
 
-import httpx
-
+from ._cluster import Cluster
+from ._http import Response, address_of
 from ._token import is_unprotected
 from ._watchdog import Peers, find_substitute
 
@@ -17,42 +18,60 @@ CHECK_SECONDS = 3.0
 FULL_CLUSTER = 3
 """A smaller cluster may grow at any time, so even an idle client keeps asking."""
 
-is_checking = contextvars.ContextVar("is_checking", default=False)
-"""Is true in the regular probes, which no call has caused."""
-
 
 class Fallbacks:
     """The use of the learned URLs in one event loop."""
 
-    def __init__(self, peers: Peers) -> None:
-        self._peers = peers
+    def __init__(self, peers: Peers, cluster: Cluster) -> None:
+        self._peers, self._cluster = peers, cluster
         given = ",".join(quote(url, safe=":/[]") for url in peers.urls if "@" not in url)
-        self.headers = {"Ballast-Given-Urls": given}
+        self.header = f"Ballast-Given-Urls: {given or 'none'}\r\n".encode()
         """What every request must carry."""
-        self.in_use: str | None = None
+        self._in_use: str | None = None
+        self._home = cluster.home
+        """The cluster that the fallback in use belongs to."""
+        self._noted: tuple[object, ...] = ()
         self._may_grow = False
         self._timer: asyncio.TimerHandle | None = None
         self._search: asyncio.Task[None] | None = None
 
-    def note(self, member: str, response: httpx.Response) -> None:
-        """Learns from an answer. It raises if the server at a fallback does not know that URL."""
-        named = response.headers.get("Ballast-Other-Members")
-        if response.status_code == 404 and named is None and member not in self._peers.urls:
-            raise ConnectionError("the server does not know this cluster's URL")
-        if response.status_code == 401:  # an idle client must raise no alert
+    @property
+    def in_use(self) -> str | None:
+        return self._in_use if self._home is self._cluster.home else None
+
+    def is_routine(self, member: str, response: Response) -> bool:
+        """Reports whether an answer has nothing to learn from. Any thread may call it."""
+        return response.status in (200, 422) and self._news(member, response) == self._noted
+
+    def note(self, member: str, response: Response) -> None:
+        """Learns from an answer of the client's cluster."""
+        if response.status == 401:  # an idle client must raise no alert
+            self._noted = ()
             self.stop()
-        if response.status_code != 200:
+        if response.status != 200:
             return
-        scheme = member.partition("/")[0]
-        urls = [url for url in (named or "").split(",") if url.startswith(scheme) and not is_unprotected(url)]
-        self._peers.learned[:] = urls
-        self._may_grow = named is not None and len(self._peers.urls) + len(urls) < FULL_CLUSTER
-        if self.in_use and member in self._peers.urls:
-            self._peers.replace(self.in_use, member)
+        if (news := self._news(member, response)) != self._noted:
+            named, self._noted = response.headers.get(b"ballast-other-members"), news
+            self._peers.learned[:] = urls = _safe_urls(named, member)
+            self._cluster.voters[:] = _safe_urls(response.headers.get(b"ballast-voters"), member)
+            self._may_grow = named is not None and len(self._peers.urls) + len(urls) < FULL_CLUSTER
+        if (fallback := self.in_use) and member in self._peers.urls:
+            self._peers.replace(fallback, member)
         self._check_later()
 
+    def _news(self, member: str, response: Response) -> tuple[object, ...]:
+        get = response.headers.get
+        return (
+            member,
+            self._cluster.home,
+            get(b"ballast-cluster"),
+            get(b"ballast-other-members"),
+            get(b"ballast-voters"),
+        )
+
     def use(self, fallback: str | None) -> None:
-        self.in_use = fallback
+        self._in_use = fallback
+        self._home = self._cluster.home
         self._check_later()
 
     def search(self, failed: str) -> None:
@@ -76,8 +95,17 @@ class Fallbacks:
 
     def _check(self) -> None:
         """Probes the client's own URLs. Their answers come to `note`."""
-        is_checking.set(True)
         self._timer = None
         for url in self._peers.urls:
             self._peers.start(self._peers.probe(url, False))
         self._check_later()
+
+
+def _safe_urls(named: bytes | None, member: str) -> list[str]:
+    """Returns the named URLs that are valid, have the member's scheme, and would not expose the token."""
+    urls = []
+    for url in (named or b"").decode(errors="replace").split(","):
+        with suppress(ValueError):
+            if url.startswith(member.partition("/")[0]) and address_of(url) and not is_unprotected(url):
+                urls.append(url)
+    return urls

@@ -1,69 +1,66 @@
 """One connection to the feed."""
 
 import json
-from collections.abc import AsyncIterator, Awaitable
-
-import httpx
+import math
+import time
+from collections import deque
 
 from ._balancer import BalancerWatchdog
-from ._members import Members, Reply, Request, connect_timeout, no_answer, reply_of_error, reply_of_response
+from ._http import Exchange
+from ._members import Members
+from ._request import Reply, Request, no_answer, reply_of_failure, reply_of_stranger
 from ._watchdog import Watchdog
 
 
 class Feed:
     def __init__(self, members: Members, heartbeat: float) -> None:
         self._members, self._heartbeat = members, heartbeat
-        self._response: httpx.Response | None = None
-        self._watchdog: Watchdog | BalancerWatchdog | None = None
+        self._open: tuple[Exchange, Watchdog | BalancerWatchdog] | None = None
 
     async def connect(self, request: Request) -> Reply:
         """Replaces the connection, and returns the first part. A member that misses its heartbeats counts as gone."""
-        await self.aclose()
-        self._member, self._headers = self._members.current, self._members.token.headers()
+        self.close()
+        members, home = self._members, self._members.cluster.home
+        self._member, self._token = members.current, members.token.header()
+        self._lines: deque[bytes] = deque()
+        self._rest = b""
+        message = members.message(self._member, "GET", request.path, home.header)
+        exchange = Exchange(message, request.try_timeout + self._heartbeat, math.inf, is_stream=True)
         # A member without a leader still sends heartbeats, so they must not calm the watchdog of the calls.
-        self._watchdog = self._members.new_watchdog(self._member)
-        return await self._watched(self._begin(request), heartbeat=0, resends=request.resends)
+        self._open = exchange, (watchdog := members.new_watchdog(self._member))
+        members.start(self._member, request, exchange)
+        await watchdog.wait(exchange, resends=request.resends)
+        if exchange.response.status != 200:
+            return members.reply_of(exchange, self._member, home)
+        members.note(exchange.response, self._member, home)
+        return await self.receive()
 
     async def receive(self) -> Reply:
-        if self._headers != self._members.token.headers():
+        assert self._open
+        exchange, watchdog = self._open
+        response = exchange.response
+        if self._token != self._members.token.header():
             return no_answer("The token was replaced.", self._member)
-        return await self._watched(self._next_part(), self._heartbeat)
-
-    async def aclose(self) -> None:
-        if self._watchdog:
-            self._watchdog.disarm()
-        if self._response:
-            await self._response.aclose()
-
-    async def _watched(self, reply: Awaitable[Reply], heartbeat: float, resends: int = 0) -> Reply:
-        assert self._watchdog
+        while not self._lines:
+            if response.chunks:
+                *lines, self._rest = b"".join([self._rest, *response.chunks]).split(b"\n")
+                response.chunks.clear()
+                self._lines.extend(lines)
+            elif exchange.error:
+                return reply_of_failure(exchange, self._member)
+            elif response.is_complete:
+                return no_answer(f"{self._member} ended the feed.", self._member)
+            else:
+                self._members.pool.resume(exchange)
+                exchange.begun = time.monotonic()
+                await watchdog.wait(exchange, self._heartbeat)
         try:
-            return await self._watchdog.wait(reply, heartbeat, resends=resends)
-        except Exception as error:
-            return reply_of_error(error, self._member)
+            return Reply(200, json.loads(self._lines.popleft()), member=self._member)
+        except ValueError:
+            return reply_of_stranger(response, self._member)
 
-    async def _begin(self, request: Request) -> Reply:
-        http, read = self._members.http, request.try_timeout + self._heartbeat
-        timeout = httpx.Timeout(request.try_timeout, connect=connect_timeout(request, self._member), read=read)
-        sent = http.build_request("GET", self._member + request.path, headers=self._headers, timeout=timeout)
-        self._response = await http.send(sent, stream=True)
-        self._members.fallbacks.note(self._member, self._response)
-        if self._response.status_code != 200:
-            await self._response.aread()
-            return reply_of_response(self._response, self._member)
-        self._lines = _lines(self._response)
-        return await self._next_part()
-
-    async def _next_part(self) -> Reply:
-        if (line := await anext(self._lines, None)) is None:
-            return no_answer(f"{self._member} ended the feed.", self._member)
-        return Reply(200, json.loads(line), member=self._member)
-
-
-async def _lines(response: httpx.Response) -> AsyncIterator[bytes]:
-    # httpx's aiter_lines also splits at Unicode's line breaks, and returns a line that was cut off.
-    rest = b""
-    async for chunk in response.aiter_bytes():
-        *lines, rest = (rest + chunk).split(b"\n")
-        for line in lines:
-            yield line
+    def close(self) -> None:
+        if self._open:
+            exchange, watchdog = self._open
+            watchdog.disarm()
+            exchange.end()

@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-import asyncio
 import os
 import sys
-from collections.abc import Callable, Coroutine
+from collections.abc import Coroutine
 from types import EllipsisType
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from . import _loop
-from ._background import result_of
+from ._background import outlast, result_of
 from ._charge import Charge, Rounding, checked_rounding
+from ._inline import is_inline
 from ._open_hold import OpenHold
 from ._session import checked_id
 from ._wire import Amount, Fields, read_cost
@@ -25,7 +25,7 @@ T = TypeVar("T")
 
 
 class _Block:
-    """The caller's handle. The task that extends the hold does not refer to it, so that it can be collected."""
+    """The caller's handle. The timer that extends the hold does not refer to it, so that it can be collected."""
 
     id: str
     """The hold's id."""
@@ -42,9 +42,6 @@ class _Block:
         self.id = self._hold.id
         return self._hold.open()
 
-    async def _end(self, start: Callable[[], asyncio.Task[T]]) -> T:
-        return await result_of(start(), f"The end of the hold {self.id}")
-
 
 class AsyncHold(_Block):
     """Money that is held while an `async with` block runs."""
@@ -53,20 +50,22 @@ class AsyncHold(_Block):
         await self._open()
         return self
 
-    async def __aexit__(self, *_: object) -> None:
-        await self._hold.leave()
+    async def __aexit__(self, error_type: object = None, error: object = None, *_: object) -> None:
+        if self._hold.leave(error):
+            await outlast(self._hold.start(self._hold.release()))
 
     def charge(self, cost: Amount, *, rounding: Rounding | None = None) -> Coroutine[Any, Any, Charge]:
         """Charges for work that is delivered, even above the hold, and releases the rest. A cost of zero is free.
 
         It does not raise for a refusal, or for a charge that waits in the client's directory. The result says which
-        happened. Without a directory, a charge that has no answer raises a PendingChargeError: deliver the work anyway.
+        happened. Without a directory, a charge that has no answer raises a PendingChargeError. If that error leaves
+        the block, the client sends the charge no more.
 
-        A cost with more decimal places than the ledger needs a `rounding`. Otherwise its whole units are booked, and it
-        raises an InvalidRequestError.
+        A cost with more decimal places than the ledger needs a `rounding`. Otherwise it raises an InvalidRequestError:
+        nothing is booked, and the hold stays open for the corrected cost.
         """
         amount, rounding = read_cost(cost), checked_rounding(rounding)
-        return self._end_now(lambda: self._hold.charge_or_raise(amount, rounding))
+        return self._end_now(self._hold.charge_or_raise(amount, rounding, is_awaited=True))
 
     def capture(
         self, amount: Amount | EllipsisType = ..., /, **options: Unpack[CaptureHoldOptions]
@@ -76,20 +75,20 @@ class AsyncHold(_Block):
         Once you have called it, it is sent, even if your task is cancelled.
         After an UnknownOutcomeError you can call it again with the same arguments. It reuses the id.
         """
-        return self._end_now(lambda: self._hold.capture(_capture_fields(amount, options)))
+        return self._end_now(self._hold.capture(_capture_fields(amount, options)))
 
     def void(self) -> Coroutine[Any, Any, AppliedAmount]:
         """Releases the money. The end of the block does that too, unless the hold was captured."""
-        return self._end_now(self._hold.void)
+        return self._end_now(self._hold.void())
 
-    def _end_now(self, start: Callable[[], asyncio.Task[T]]) -> Coroutine[Any, Any, T]:
+    def _end_now(self, work: Coroutine[Any, Any, T]) -> Coroutine[Any, Any, T]:
         """Starts before the result is awaited, because a task can be cancelled before it has begun."""
-        try:
-            asyncio.get_running_loop()
-        except RuntimeError:  # the caller hands the coroutine to the loop's thread
-            return self._end(start)
-        task = start()
-        return self._end(lambda: task)
+        if is_inline():  # the caller hands the coroutine to the loop's thread
+            return self._end_later(work)
+        return result_of(self._hold.start(work), f"The end of the hold {self.id}", self._hold.stop_awaiting)
+
+    async def _end_later(self, work: Coroutine[Any, Any, T]) -> T:
+        return await self._end_now(work)
 
 
 class Hold(_Block):
@@ -100,31 +99,32 @@ class Hold(_Block):
         self._process = os.getpid()
         return self
 
-    def __exit__(self, error_type: object = None, *_: object) -> None:
+    def __exit__(self, error_type: object = None, error: object = None, *_: object) -> None:
         self._hold.is_abandoned = True  # in case this is interrupted
         # A forked child leaves the hold to its parent. While Python shuts down, the hold can only expire.
-        if sys.is_finalizing() or os.getpid() != self._process:
+        if sys.is_finalizing() or os.getpid() != self._process or not self._hold.leave(error):
             return
         if error_type is GeneratorExit or _loop.in_finalizer():
-            _loop.send(self._hold.leave(), f"The end of the hold {self.id}")
+            _loop.send(self._hold.release(), f"The end of the hold {self.id}", self._hold.owner)
         else:
-            _loop.run(self._hold.leave(), self.id, changes=True)
+            _loop.run(self._hold.release(), self.id, changes=True, owner=self._hold.owner)
 
     def charge(self, cost: Amount, *, rounding: Rounding | None = None) -> Charge:
         """Charges for work that is delivered, even above the hold, and releases the rest. See AsyncHold.charge."""
         amount, rounding = read_cost(cost), checked_rounding(rounding)
-        charge = _loop.run_or_send(self._end(lambda: self._hold.charge_or_raise(amount, rounding)), self.id)
+        charging = self._hold.charge_or_raise(amount, rounding, is_awaited=not _loop.in_finalizer())
+        charge = _loop.run_or_send(charging, self._hold.owner, self.id)
         return charge or self._hold.bill(amount, rounding).outcome(pending=True)
 
     def capture(self, amount: Amount | EllipsisType = ..., /, **options: Unpack[CaptureHoldOptions]) -> AppliedAmount:
         """Debits the amount, or all that is held, and releases the rest. See AsyncHold.capture."""
         id = self._hold.unknown_capture or checked_id(options.get("id"))
         fields = _capture_fields(amount, options) | {"id": id}
-        return _loop.change(self._end(lambda: self._hold.capture(fields)), AppliedAmount, id, keeps=True)
+        return _loop.change(self._hold.capture(fields), AppliedAmount, id, self._hold.owner)
 
     def void(self) -> AppliedAmount:
         """Releases the money. The end of the block does that too, unless the hold was captured."""
-        return _loop.change(self._end(self._hold.void), AppliedAmount, self.id, keeps=True)
+        return _loop.change(self._hold.void(), AppliedAmount, self.id, self._hold.owner)
 
 
 def _capture_fields(amount: Amount | EllipsisType, options: CaptureHoldOptions) -> Fields:

@@ -1,31 +1,26 @@
 """Keeps a change to a hold behind the call that creates the hold, which has another queue."""
 
-import asyncio
-from collections.abc import Awaitable, Callable, Mapping, Sequence
-from typing import TypeVar
+from collections.abc import Iterable, Mapping, Sequence
 
+from ._inline import Latch
 from ._wire import Fields, Route
-
-T = TypeVar("T")
 
 
 class HoldOrder:
-    def __init__(self) -> None:
-        self._creations: dict[str, asyncio.Event] = {}
+    """Any thread may use it. A call waits only for earlier calls, whose deadlines come first."""
 
-    async def run(self, route: Route, id: str | None, fields: Fields, send: Callable[[], Awaitable[T]]) -> T:
-        """A call waits only for earlier calls, whose deadlines come first."""
-        created, changed = _holds_of(route, id, fields) if id and route.batched else ([], [])
-        earlier = [self._creations[hold] for hold in changed if isinstance(hold, str) and hold in self._creations]
-        own = {hold: asyncio.Event() for hold in created if hold not in self._creations}
-        self._creations.update(own)
-        try:
-            for ended in earlier:
-                await ended.wait()
-            return await send()
-        finally:
-            for hold in own:
-                self._creations.pop(hold).set()
+    def __init__(self) -> None:
+        self._creations: dict[str, Latch] = {}
+
+    def begin(self, route: Route, id: str, fields: Fields) -> tuple[list[Latch], list[str]]:
+        """Returns what a change must wait for, and the holds that it must pass to `end`."""
+        created, changed = _holds_of(route, id, fields)
+        earlier = [latch for hold in changed if isinstance(hold, str) and (latch := self._creations.get(hold))]
+        return earlier, [hold for hold in created if self._creations.setdefault(hold, own := Latch()) is own]
+
+    def end(self, holds: Iterable[str]) -> None:
+        for hold in holds:
+            self._creations.pop(hold).set()
 
 
 def _holds_of(route: Route, id: str, fields: Fields) -> tuple[list[str], list[object]]:

@@ -1,6 +1,7 @@
-"""Runs the asynchronous code for synchronous callers, in one background thread.
+"""Runs the asynchronous code for synchronous callers, so that each rule exists once.
 
-So each rule exists once, calls from many threads share requests, and a hold is extended while its caller blocks.
+A call begins inline, in its caller's thread. If it needs an event loop, it moves to one background thread. There, calls
+from many threads share requests, retries wait, and a hold is extended while its caller blocks.
 
 The garbage collector runs a caller's `finally` in any thread, also in one that holds a lock which the background thread
 needs, such as that of a logging handler. So a change that is made there is sent, but nothing waits for it.
@@ -14,14 +15,16 @@ import multiprocessing.util
 import os
 import sys
 import threading
-from collections.abc import Callable, Coroutine, Iterator, Mapping
+from collections import deque
+from collections.abc import Callable, Coroutine, Generator, Iterator, Mapping
 from concurrent.futures import Future, ThreadPoolExecutor, wait
 from contextlib import suppress
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any, Generic, TypeVar, cast
 
 from . import _background, _callbacks
 from ._errors import UnavailableError, unknown_outcome
+from ._inline import is_inline
 from ._wire import Record
 
 T = TypeVar("T")
@@ -74,8 +77,25 @@ def _hide_from_other_greenlets(loop: asyncio.AbstractEventLoop) -> None:
 class _LoopThread(threading.Thread):
     def __init__(self) -> None:
         super().__init__(name="ballast", daemon=True)
-        self.loop = asyncio.new_event_loop()
+        self.loop = asyncio.SelectorEventLoop()  # the default loop of Windows cannot take over a caller's socket
         self.loop.set_default_executor(_Resolver())
+        self._arrivals: deque[Callable[[], None]] = deque()
+        self._is_woken = False
+
+    def hand(self, job: Callable[[], None]) -> None:
+        """Runs a job in the loop. Jobs that come together wake the loop only once."""
+        self._arrivals.append(job)
+        if not self._is_woken:
+            self._is_woken = True
+            self.wake()
+
+    def wake(self) -> None:
+        self.loop.call_soon_threadsafe(self._run_arrivals, context=contextvars.Context())
+
+    def _run_arrivals(self) -> None:
+        self._is_woken = False
+        while self._arrivals:
+            self._arrivals.popleft()()
 
     def run(self) -> None:
         _hide_from_other_greenlets(self.loop)
@@ -89,8 +109,13 @@ class _LoopThread(threading.Thread):
 _threads: dict[tuple[int, _LoopThread | None], _LoopThread] = {}
 
 
-def _loop(beside: _LoopThread | None = None) -> asyncio.AbstractEventLoop:
-    """Returns the library's loop. Each process has its own, because a fork does not copy threads.
+def current() -> asyncio.AbstractEventLoop:
+    """Returns the running loop. For code that runs inline, it returns the loop to which that code would move."""
+    return asyncio._get_running_loop() or _thread().loop
+
+
+def _thread(beside: _LoopThread | None = None) -> _LoopThread:
+    """Returns the library's thread. Each process has its own, because a fork does not copy threads.
 
     A finalizer that runs in a loop's thread and reads from Ballast needs a second loop `beside` that one.
     """
@@ -104,7 +129,7 @@ def _loop(beside: _LoopThread | None = None) -> asyncio.AbstractEventLoop:
             raise
         if _threads.setdefault(key, thread) is not thread:  # another thread was faster
             thread.loop.call_soon_threadsafe(thread.loop.stop)
-    return _threads[key].loop
+    return _threads[key]
 
 
 class _Caller(threading.local):
@@ -140,57 +165,133 @@ def in_finalizer() -> bool:
     return _caller.start is _collector.start or own_thread() is not None
 
 
-def submit(coroutine: Coroutine[Any, Any, T], beside: _LoopThread | None = None) -> "Future[T]":
+def _refuse_at_shutdown(coroutine: Coroutine[Any, Any, Any]) -> None:
+    if sys.is_finalizing():  # the background thread has stopped
+        coroutine.close()
+        raise RuntimeError("Python is shutting down, so the call was not sent.")
+
+
+def _thread_for(coroutine: Coroutine[Any, Any, Any], beside: _LoopThread | None = None) -> _LoopThread:
     try:
-        if sys.is_finalizing():  # the background thread has stopped
-            raise RuntimeError("Python is shutting down, so the call was not sent.")
-        return asyncio.run_coroutine_threadsafe(coroutine, _loop(beside))
+        return _thread(beside)
     except RuntimeError:
         coroutine.close()
         raise
 
 
-def _result(future: "Future[T]", inbox: _callbacks.Inbox, id: str | None, changes: bool) -> T:
+def submit(coroutine: Coroutine[Any, Any, T]) -> "Future[T]":
+    _refuse_at_shutdown(coroutine)
+    return asyncio.run_coroutine_threadsafe(coroutine, _thread_for(coroutine).loop)
+
+
+class _Call(Generic[T]):
+    """The rest of a blocking call, which runs in the library's loop.
+
+    Each step runs in the context in which the call began, because `around_call` may reset variables in that context.
+    """
+
+    is_done = False
+    _error: BaseException | None = None
+
+    def __init__(self, coroutine: Coroutine[Any, Any, T], context: contextvars.Context, owner: object) -> None:
+        self._coroutine, self._context, self._owner = coroutine, context, owner
+        self.inbox = _callbacks.Inbox()
+        context.run(_callbacks.callers_inbox.set, self.inbox)
+
+    def __await__(self) -> Generator[Any, None, T]:
+        return cast(Generator[Any, None, T], self)
+
+    def __next__(self) -> Any:
+        return self._context.run(self._coroutine.send, None)
+
+    def throw(self, *error: Any) -> Any:
+        return self._context.run(self._coroutine.throw, *error)
+
+    def start(self) -> None:
+        self._task = _background.start(self._owner, self._run()) if self._owner else asyncio.create_task(self._run())
+
+    def start_and_cancel(self) -> None:
+        self.start()
+        self.cancel()
+
+    def cancel(self) -> None:
+        self._task.get_loop().call_soon(self._task.cancel)  # a task that has not begun would not tell the coroutine
+
+    async def _run(self) -> None:
+        try:
+            self._result = await self
+        except (Exception, asyncio.CancelledError) as error:
+            self._error = error
+        self.is_done = True
+        self.inbox.ring()
+
+    def result(self) -> T:
+        if self._error:
+            try:
+                raise self._error
+            finally:
+                del self._error  # its traceback refers to this call
+        return self._result
+
+
+def _wait(is_done: Callable[[], bool], inbox: _callbacks.Inbox, id: str | None, changes: bool) -> None:
     """Waits for as long as the loop runs. It counts seconds, so that a process that was stopped does not give up."""
     silent, alive = 0, None
-    future.add_done_callback(lambda _: inbox.bell.set())
-    while not future.done():
+    while not is_done():
         if inbox.serve(timeout=1):
             continue
         if alive is None or alive.is_set():
-            silent, alive = 0, threading.Event()
-            _loop(own_thread()).call_soon_threadsafe(alive.set)
+            silent, alive, thread = 0, threading.Event(), _thread(own_thread())
+            thread.hand(alive.set)
+            thread.wake()  # Ctrl-C may have interrupted another thread that was to wake the loop
         elif (silent := silent + 1) >= STALL_SECONDS:
             detail = f"The library's thread has been blocked for {STALL_SECONDS} s. Does this thread hold a lock?"
             error = UnavailableError({"code": "unavailable", "detail": detail}, id)
             raise unknown_outcome(error) if changes else error
-    return future.result()
 
 
-def run(coroutine: Coroutine[Any, Any, T], id: str | None = None, changes: bool = False, keeps: bool = False) -> T:
-    """Returns the result of a call. If the caller is interrupted, the call is cancelled, unless it `keeps` running.
+def run(
+    coroutine: Coroutine[Any, Any, T],
+    id: str | None = None,
+    changes: bool = False,
+    owner: object = None,
+    inline: bool = True,
+) -> T:
+    """Returns the result of a call. If the caller is interrupted, the call is cancelled, unless it has an `owner`.
 
-    `id` and `changes` say which error fits if the background thread is blocked.
+    A call with an owner becomes a background task of that owner. `id` and `changes` say which error fits if the
+    background thread is blocked. With `inline`, the coroutine must await `enter_loop` before it uses asyncio.
     """
-    if _caller.sent and not in_finalizer():
+    _refuse_at_shutdown(coroutine)
+    is_finalizer = in_finalizer()
+    if _caller.sent and not is_finalizer:
         earlier, _caller.sent = _caller.sent, None
         wait([earlier], HEAD_START)
-    inbox, context = _callbacks.Inbox(), contextvars.copy_context()
-    context.run(_callbacks.callers_inbox.set, inbox)
-    future = context.run(submit, coroutine, own_thread())
+    thread = _thread_for(coroutine, own_thread() if is_finalizer else None)
+    context, interrupt = contextvars.copy_context(), None
+    if inline and not is_finalizer and is_inline():
+        try:
+            interrupt = context.run(coroutine.send, None)
+        except StopIteration as end:
+            return cast(T, end.value)
+    call = _Call(coroutine, context, owner)
+    thread.hand(call.start_and_cancel if interrupt and not owner else call.start)
     try:
-        return _result(future, inbox, id, changes)
+        if interrupt:
+            raise interrupt
+        _wait(lambda: call.is_done, call.inbox, id, changes)
+        return call.result()
     finally:
-        if not keeps:
-            future.cancel()
-        inbox.close()
+        if not call.is_done and not owner and not interrupt:
+            thread.hand(call.cancel)
+        call.inbox.close()
 
 
-def send(coroutine: Coroutine[Any, Any, T], what: str) -> "Future[T]":
+def send(coroutine: Coroutine[Any, Any, T], what: str, owner: object = None) -> "Future[T]":
     """Starts a change without waiting for it. If it fails, that is logged."""
 
     async def keep_running() -> T:
-        task = _background.start(None, coroutine)
+        task = _background.start(owner, coroutine)
         task.add_done_callback(lambda _: _background.log_failure(what, task.exception()))
         return await task
 
@@ -198,19 +299,19 @@ def send(coroutine: Coroutine[Any, Any, T], what: str) -> "Future[T]":
     return future
 
 
-def change(coroutine: Coroutine[Any, Any, R], answer: type[R], id: str, keeps: bool = False) -> R:
+def change(coroutine: Coroutine[Any, Any, R], answer: type[R], id: str, owner: object = None) -> R:
     """Makes a change. In a finalizer it returns at once, and the answer waits when a field is first read."""
     if in_finalizer():
-        return answer(_LateFields(send(coroutine, f"The change {id}"), id))
-    return run(coroutine, id, changes=True, keeps=keeps)
+        return answer(_LateFields(send(coroutine, f"The change {id}", owner), id))
+    return run(coroutine, id, changes=True, owner=owner)
 
 
-def run_or_send(coroutine: Coroutine[Any, Any, T], id: str | None = None) -> T | None:
+def run_or_send(coroutine: Coroutine[Any, Any, T], owner: object, id: str | None = None) -> T | None:
     """Makes a charge, even if the caller is interrupted. In a finalizer it returns None at once."""
     if in_finalizer():
-        send(coroutine, "A charge")
+        send(coroutine, "A charge", owner)
         return None
-    return run(coroutine, id, changes=True, keeps=True)
+    return run(coroutine, id, changes=True, owner=owner)
 
 
 class _LateFields(Mapping[str, Any]):
@@ -220,7 +321,10 @@ class _LateFields(Mapping[str, Any]):
     def _fields(self) -> dict[str, Any]:
         if own_thread() and not self._answer.done():
             raise RuntimeError(f"The change {self._id} is being sent. This finalizer cannot wait for its answer.")
-        return _result(self._answer, _callbacks.Inbox(), self._id, changes=True).to_dict()
+        inbox = _callbacks.Inbox()
+        self._answer.add_done_callback(lambda _: inbox.ring())
+        _wait(self._answer.done, inbox, self._id, changes=True)
+        return self._answer.result().to_dict()
 
     def __getitem__(self, name: str) -> Any:
         return self._fields()[name]
@@ -237,9 +341,9 @@ def _finish() -> None:
     """Charges open meters, and waits for the changes that nothing else waits for."""
     if (os.getpid(), None) in _threads:
         with suppress(UnavailableError):
-            run(_background.finish())
-            run(_background.finish())  # the charges that failed just now
-            run(_callbacks.finish())
+            run(_background.finish(), inline=False)
+            run(_background.finish(), inline=False)  # the charges that failed just now
+            run(_callbacks.finish(), inline=False)
     if "gevent" in sys.modules:  # its thread-local values raise while Python shuts down
         gc.callbacks[:] = [callback for callback in gc.callbacks if callback not in _watchers]
 

@@ -1,186 +1,51 @@
-"""Sends one request to one member, and says what its answer, or the lack of one, means."""
+"""Chooses a member, and sends one request to it."""
 
 import asyncio
-import json
 import logging
 import re
 import time
-from collections.abc import AsyncIterator, Callable, Coroutine, Sequence
-from dataclasses import dataclass
-from typing import Any
+from collections.abc import Callable, Sequence
 
-import anyio
-import httpx
-
+from . import _direct
 from ._balancer import BalancerWatchdog
-from ._fallbacks import Fallbacks, is_checking
-from ._pools import Pools
+from ._cluster import Cluster, Home
+from ._direct import Direct, DirectConnection
+from ._fallbacks import Fallbacks
+from ._http import Exchange, Response, address_of
+from ._inline import enter_loop
+from ._move import move_if_gone
+from ._pool import Pool
+from ._request import Reply, Request, no_answer, not_sent, reply_of_failure, reply_of_response, reply_of_stranger
 from ._token import Token
-from ._watchdog import LEAST_PATIENCE, Peers, SilenceError, Watchdog
-from ._wire import Fields
+from ._watchdog import LEAST_PATIENCE, Peers, Watchdog
 
 # If the first name server is silent, the system asks the next one after 5 s.
 LOOKUP_SECONDS = 6.0
 # A member answers every request within 10 s.
 PROBE_TIMEOUT = 12.0
-_NUMERIC_HOST = re.compile(r"https?://([\d.]+|\[.*\])(:|/|$)")
-OUR_STATUSES = (400, 401, 403, 404, 405, 409, 410, 413, 422, 429, 500, 501, 503, 504)
-_SELECTING_PATH = re.compile(r"/v1/(accounts|ledgers/[^/]+/(report|revenue))$")
+CANCELLED = "The request was cancelled."
 _LABEL_IN_QUERY = re.compile(r"([?&](?:label|search)=)[^&]*")
 
-
-def _hide_labels(record: logging.LogRecord) -> bool:
-    """Keeps the values of labels out of the URLs that httpx logs, because a value must be erasable."""
-    if isinstance(record.args, tuple):
-        record.args = tuple(
-            _LABEL_IN_QUERY.sub(r"\1...", str(a)) if isinstance(a, httpx.URL) and _SELECTING_PATH.search(a.path) else a
-            for a in record.args
-        )
-    return True
-
-
-logging.getLogger("httpx").addFilter(_hide_labels)
-logging.getLogger("httpx").addFilter(lambda _: not is_checking.get())  # an idle client must not fill the log
-
-
-class Delivery:
-    """Follows the tries of a change, even after its call was cancelled."""
-
-    def __init__(self) -> None:
-        self._may_have_effect = False
-        self._try_ended: asyncio.Event | None = None
-
-    def begin_try(self) -> None:
-        self._try_ended = asyncio.Event()
-
-    def end_try(self, reply: "Reply") -> None:
-        self._may_have_effect |= reply.status == 200 or reply.in_doubt
-        if self._try_ended:
-            self._try_ended.set()
-
-    async def may_have_effect(self) -> bool:
-        """Waits for a try that is under way, because that try may still fail to connect."""
-        if self._try_ended and not self._may_have_effect:
-            await self._try_ended.wait()
-        return self._may_have_effect
-
-
-@dataclass(slots=True)
-class Request:
-    """A call's request, which is the same at every try."""
-
-    method: str
-    path: str
-    body: bytes
-    deadline: float
-    """When the call ends, by time.monotonic."""
-    try_timeout: float
-    id: str | None = None
-    attempt: int = 1
-    changes: bool = True
-    """False for a read or a preview, which never has an unknown outcome."""
-    delivery: Delivery | None = None
-    resends: int = 0
-    """How many tries were abandoned."""
-
-
-@dataclass(slots=True)
-class Reply:
-    """The end of one try. A failed connection counts as 503, and a missing answer as 504."""
-
-    status: int
-    body: Fields
-    replayed: bool = False
-    member: str | None = None
-    timed_out: bool = False
-    abandoned: bool = False
-    """The library has ended the try, because another member can serve."""
-
-    @property
-    def met_bug(self) -> bool:
-        """Reports whether the request has met a bug, which another member has too."""
-        return self.body.get("reason") == "panic"
-
-    @property
-    def retryable(self) -> bool:
-        return self.status == 429 or (self.status >= 500 and self.status != 501 and not self.met_bug)
-
-    @property
-    def in_doubt(self) -> bool:
-        """Reports whether the request may have taken effect, or may yet."""
-        return self.retryable and self.status not in (429, 503)
-
-
-def not_sent(detail: str, member: str | None = None) -> Reply:
-    return Reply(503, {"code": "unavailable", "detail": detail}, member=member)
-
-
-def no_answer(detail: str, member: str | None) -> Reply:
-    return Reply(504, {"code": "no_answer", "detail": detail}, member=member)
-
-
-def reply_of_error(error: Exception, member: str, sent: bool = True) -> Reply:
-    reason = str(error) or type(error).__name__
-    if isinstance(error, httpx.ConnectError | httpx.ConnectTimeout) or (isinstance(error, SilenceError) and not sent):
-        reply = not_sent(f"Could not connect to {member}: {reason}.", member)
-    else:
-        reply = no_answer(f"{member} did not answer: {reason}.", member)
-    reply.timed_out = isinstance(error, httpx.TimeoutException)
-    reply.abandoned = isinstance(error, SilenceError)
-    return reply
-
-
-def reply_of_response(response: httpx.Response, member: str) -> Reply:
-    """Trusts only Ballast's own answers. A proxy may send 503 after it has passed the request on."""
-    try:
-        body = json.loads(response.content)
-    except ValueError:
-        body = None
-    status = response.status_code
-    if not isinstance(body, dict) or not (status == 200 or _is_our_problem(response, body)):
-        return no_answer(f"{member} sent an answer that is not Ballast's: {status} {response.text[:100]!r}.", member)
-    return Reply(status, body, "Idempotent-Replayed" in response.headers, member)
-
-
-def _is_our_problem(response: httpx.Response, body: Fields) -> bool:
-    is_problem = response.headers.get("Content-Type", "").startswith("application/problem+json")
-    has_our_form = is_problem and response.status_code in OUR_STATUSES and {"code", "detail"} <= body.keys()
-    return has_our_form and (response.status_code != 503 or body["code"] == "unavailable")
-
-
-def connect_timeout(request: Request, member: str) -> float:
-    """Leaves time to look up a name, because the next try would begin the lookup again."""
-    lookup = 0 if _NUMERIC_HOST.match(member) else LOOKUP_SECONDS
-    return min(request.try_timeout + lookup, request.deadline - time.monotonic())
-
-
-async def _cancellable(read: Coroutine[Any, Any, httpx.Response]) -> httpx.Response:
-    """Runs a read in its own task, because httpx can swallow a cancellation that comes while it connects."""
-    task = asyncio.create_task(read)
-    task.add_done_callback(lambda _: task.cancelled() or task.exception())  # the caller may have gone
-    try:
-        await asyncio.wait([task])
-    finally:
-        task.cancel()
-    return task.result()
+_log = logging.getLogger("ballast.http")
 
 
 class Members:
     """The connections to a cluster. All requests go to one member, until it fails or falls silent."""
 
-    def __init__(self, urls: Sequence[str], learned: list[str], token: Token, ca: str | None, timeout: float) -> None:
+    def __init__(self, urls: Sequence[str], cluster: Cluster, token: Token, ca: str | None, timeout: float) -> None:
         self._urls, self._index = urls, 0
-        self._peers = Peers(urls, learned, self._probe, self._replace, min(LEAST_PATIENCE, timeout / 8))
+        self.cluster, self.token = cluster, token
+        self._peers = Peers(urls, cluster.learned, self._probe, self._replace, min(LEAST_PATIENCE, timeout / 8))
         self._watchdogs: dict[tuple[str, bool], Watchdog | BalancerWatchdog] = {}
-        self.fallbacks = Fallbacks(self._peers)
-        headers = {"Content-Type": "application/json", "User-Agent": "ballast-python"} | self.fallbacks.headers
-        self.token = token
-        self._pools = Pools(headers, ca, self._peers.start)
-        self.http = self._pools.first
+        self._fallbacks = Fallbacks(self._peers, cluster)
+        self._headers = b"Content-Type: application/json\r\nUser-Agent: ballast-python\r\n" + self._fallbacks.header
+        self.pool = Pool(ca)
+        self._direct = Direct(self.pool)
+        self._move: asyncio.Task[None] | None = None
 
     @property
     def current(self) -> str:
-        return self.fallbacks.in_use or self._urls[self._index]
+        return self._fallbacks.in_use or self._urls[self._index]
 
     @property
     def _has_choice(self) -> bool:
@@ -198,89 +63,188 @@ class Members:
 
     def leave(self, member: str | None) -> None:
         """Moves on to the next member, unless another call has done so."""
-        if member == self.current and not self.http.is_closed:
+        if member == self.current and not self.pool.is_closed:
             self._index = (self._index + 1) % len(self._urls)
-            self.fallbacks.search(member)
+            self._fallbacks.search(member)
 
     def _replace(self, silent: str, substitute: str) -> None:
         if substitute not in self._urls:
-            if self.fallbacks.in_use in (None, silent):
-                self.fallbacks.use(substitute)
+            if self._fallbacks.in_use in (None, silent):
+                self._fallbacks.use(substitute)
         elif silent == self.current:
             self._index = self._urls.index(substitute)
-            self.fallbacks.use(None)
+            self._fallbacks.use(None)
 
     async def _probe(self, member: str, is_watched: bool) -> bool:
         """Reads the clock, which every role may do.
 
         A busy member answers 429. It keeps its calls, because it is not silent, but it takes over no others.
         """
-        try:
-            status = reply_of_response(await self._read_clock(member, {}), member).status
-        except Exception:
-            return False
-        return status == 200 or (is_watched and status == 429)
+        home = self.cluster.home
+        exchange = await self._read_clock(member, home.header)
+        status = self.reply_of(exchange, member, home).status
+        is_own = self.cluster.home.admits(exchange.response.headers.get(b"ballast-cluster")) if status < 500 else False
+        return is_own and (status == 200 or (is_watched and status == 429))
 
     async def _count_silent(self) -> int | None:
         """Returns how many members are silent, or None if the probe has failed."""
-        try:
-            response = await self._read_clock(self.current, {b"Ballast-Probe": b"1"})
-            return int(response.headers.get("Ballast-Silent-Members", 0)) if response.status_code == 200 else None
-        except Exception:
-            return None
+        member, home = self.current, self.cluster.home
+        exchange = await self._read_clock(member, home.header + b"Ballast-Probe: 1\r\n")
+        silent = exchange.response.headers.get(b"ballast-silent-members", b"0")
+        return int(silent) if self.reply_of(exchange, member, home).status == 200 and silent.isdigit() else None
 
-    async def _read_clock(self, member: str, headers: dict[bytes, bytes]) -> httpx.Response:
-        with anyio.fail_after(PROBE_TIMEOUT):
-            response = await self.http.get(member + "/v1/clock", headers=self.token.headers() | headers, timeout=None)
-        self.fallbacks.note(member, response)
-        return response
+    async def _identify(self, member: str) -> bytes | None:
+        """Names a cluster that does not exist, because even a member without a leader refuses that at once."""
+        url = member if member in self._urls else member.partition("/cluster/")[0]
+        exchange = await self._read_clock(url, b"Ballast-Cluster: ?\r\n", may_reuse=False)
+        if exchange.error or not reply_of_response(exchange.response, url):
+            return None
+        return exchange.response.headers.get(b"ballast-cluster", b"")
+
+    async def _read_clock(self, member: str, headers: bytes, may_reuse: bool = True) -> Exchange:
+        message = self.message(member, "GET", "/v1/clock", headers)
+        exchange = Exchange(message, PROBE_TIMEOUT, time.monotonic() + PROBE_TIMEOUT)
+        self.pool.start(address_of(member), exchange, PROBE_TIMEOUT, may_reuse)
+        try:
+            await exchange.wait()
+        finally:
+            exchange.end()
+        return exchange
 
     async def close(self) -> None:
-        self.fallbacks.stop()
+        self._fallbacks.stop()
         for watchdog in self._watchdogs.values():
             watchdog.disarm()
         for task in self._peers.tasks:
             task.cancel()
-        await self._pools.close()
+        self.pool.close()
+        self._direct.close()
+        await asyncio.sleep(0)  # the loop closes the sockets
+
+    def message(self, member: str, method: str, path: str, headers: bytes, body: bytes = b"") -> bytes:
+        address = address_of(member)
+        return address.message(method, path, self._headers + (address.login or self.token.header()) + headers, body)
+
+    def start(self, member: str, request: Request, exchange: Exchange) -> None:
+        """Sends a request in the event loop. It leaves time for a lookup, which the next try would begin again."""
+        address = address_of(member)
+        timeout = request.try_timeout + (0 if address.ip_version else LOOKUP_SECONDS)
+        self.pool.start(address, exchange, min(timeout, request.deadline - exchange.begun))
 
     async def send(self, request: Request, on_overtaken: Callable[[], None] | None = None) -> Reply:
-        headers = self.token.headers()
-        if request.id is not None:
-            headers[b"Idempotency-Key"] = request.id.encode()
-        if request.attempt > 1:
-            headers[b"Idempotency-Attempt"] = b"%d" % request.attempt
-        if request.body:
-            headers[b"Content-Length"] = b"%d" % len(request.body)
-        sent = False
-
-        async def body() -> AsyncIterator[bytes]:
-            """A change has no effect without its body, which httpx takes only once it has connected."""
-            nonlocal sent
-            sent = True
-            yield request.body
-
-        member, timeout = self.current, min(request.try_timeout, request.deadline - time.monotonic())
-        if timeout <= 0 or self.http.is_closed:
-            return not_sent("The request was not sent.")
+        """Makes one try in the event loop."""
+        home, member = self.cluster.home, self.current
+        if reply := self._obstacle(request, home):
+            return reply
+        exchange = self._exchange(request, member, home)
+        self.start(member, request, exchange)
         try:
-            # httpx limits each read, so an answer that trickles would never time out.
-            with anyio.fail_after(request.deadline - time.monotonic() + 1), self._pools.borrow() as http:
-                answer = http.request(
-                    request.method,
-                    member + request.path,
-                    content=body() if request.body else None,
-                    headers=headers,
-                    timeout=httpx.Timeout(timeout, connect=connect_timeout(request, member)),
-                )
-                response = await self._watchdog(member).wait(
-                    answer if request.changes else _cancellable(answer),
-                    resends=request.resends,
-                    on_overtaken=on_overtaken,
-                )
-            self.fallbacks.note(member, response)
-        except Exception as error:  # httpx lets some errors of TLS and of anyio through
-            return reply_of_error(error, member, sent)
-        reply = reply_of_response(response, member)
-        if request.id and reply.status == 200 and not reply.body.keys() & {"operation", "replayed"}:
+            await self._watchdog(member).wait(exchange, resends=request.resends, on_overtaken=on_overtaken)
+        finally:
+            exchange.end()
+        return self._checked(request, self.reply_of(exchange, member, home), member)
+
+    async def send_inline(self, request: Request) -> Reply | None:
+        """Makes one try in a blocking caller's thread. Returns None if it has sent nothing."""
+        home, member = self.cluster.home, self.current
+        if len(request.path) + len(request.body) > _direct.MAX_BYTES or self._obstacle(request, home):
+            return None
+        exchange, reply = self._exchange(request, member, home), None
+        if request.delivery:
+            request.delivery.begin_try()
+        try:
+            await self._exchange_inline(request, member, exchange)
+            if not exchange.is_sent:
+                return None
+            if exchange.error or not self._fallbacks.is_routine(member, exchange.response):
+                await enter_loop()
+                reply = self.reply_of(exchange, member, home)
+            elif not (reply := reply_of_response(exchange.response, member)):
+                reply = reply_of_stranger(exchange.response, member)
+            return self._checked(request, reply, member)
+        finally:
+            if request.delivery:
+                request.delivery.end_try(reply or (no_answer if exchange.is_sent else not_sent)(CANCELLED, member))
+
+    async def _exchange_inline(self, request: Request, member: str, exchange: Exchange) -> None:
+        """Blocks until the answer is overdue. From then on, the event loop waits for it, with a watchdog."""
+        if not self._direct.turn.acquire(blocking=False):
+            return
+        connection: DirectConnection | None = None
+        interrupt: BaseException | None = None
+        try:
+            patience = min(self._peers.patience(), request.try_timeout)
+            if connection := self._direct.take(address_of(member), patience):
+                connection.send(exchange)
+                connection.wait(exchange, patience)
+            if connection and exchange.is_ready:
+                self._peers.latencies.append(time.monotonic() - exchange.begun)
+                finished, connection = connection, None
+                self._direct.put_back(finished, exchange)
+        except BaseException as error:  # from the handler of a signal, or from gevent
+            interrupt = error
+        finally:
+            self._direct.turn.release()
+        if not connection and not interrupt:
+            return
+        exchange.release = connection.close if connection else None
+        try:
+            await enter_loop(interrupt)
+            if connection and exchange.is_sent:
+                connection.hand_over(exchange)
+                await self._watchdog(member).wait(exchange, resends=request.resends)
+        finally:
+            exchange.end()
+
+    def _obstacle(self, request: Request, home: Home) -> Reply | None:
+        if request.deadline <= time.monotonic() or self.pool.is_closed:
+            return not_sent("The request was not sent.")
+        return request.address_to(home)
+
+    def _exchange(self, request: Request, member: str, home: Home) -> Exchange:
+        headers = home.header
+        if request.id is not None:
+            headers += b"Idempotency-Key: %b\r\n" % request.id.encode()
+        if request.attempt > 1:
+            headers += b"Idempotency-Attempt: %d\r\n" % request.attempt
+        message = self.message(member, request.method, request.path, headers, request.body)
+        timeout = min(request.try_timeout, request.deadline - time.monotonic())
+        return Exchange(message, timeout, request.deadline + 1)
+
+    def _checked(self, request: Request, reply: Reply, member: str) -> Reply:
+        if _log.isEnabledFor(logging.DEBUG):  # the value of a label must be erasable
+            path = _LABEL_IN_QUERY.sub(r"\1...", request.path)
+            _log.debug("%s %s%s: %d", request.method, member.rpartition("@")[2], path, reply.status)
+        if request.id and reply.status == 200 and "operation" not in reply.body and "replayed" not in reply.body:
             return no_answer(f"{member} sent an answer that does not name the change.", member)
         return reply
+
+    def reply_of(self, exchange: Exchange, member: str, home: Home) -> Reply:
+        """Reads an exchange that has ended, and learns from it."""
+        response = exchange.response
+        if exchange.error:
+            return reply_of_failure(exchange, member)
+        if not (reply := reply_of_response(response, member)):
+            return reply_of_stranger(response, member)
+        if response.status == 404 and member not in self._urls and b"ballast-other-members" not in response.headers:
+            return no_answer(f"{member} does not know this cluster's URL.", member)
+        if (problem := self.note(response, member, home)) and reply.status == 503:
+            return not_sent(problem, member, reason="other_cluster")
+        return reply
+
+    def note(self, response: Response, member: str, home: Home) -> str | None:
+        """Learns from a member's answer. Returns the problem if the member belongs to another cluster."""
+        is_current = home is self.cluster.home and not self.pool.is_closed
+        if home.admits(response.headers.get(b"ballast-cluster")):
+            if is_current:
+                self._fallbacks.note(member, response)
+            return None
+        problem = (
+            f"{member} belongs to another cluster than this client's cluster {home.id}, or to a member from before a "
+            "restore. Check the client's addresses. See docs/guides/libraries.md#another-cluster-at-an-address."
+        )
+        if is_current:
+            self.cluster.warn_once(member, problem)
+            if not self._move or self._move.done():
+                self._move = self._peers.start(move_if_gone(self.cluster, self._peers, self._identify))
+        return problem

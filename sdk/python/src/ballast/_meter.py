@@ -5,13 +5,19 @@ from __future__ import annotations
 import asyncio
 import os
 import sys
+import threading
+import time
 from contextlib import suppress
+from dataclasses import replace
 from decimal import Decimal
 from typing import TypedDict
 
 from . import _background, _loop
+from ._booking import is_wrong_cost
 from ._charge import Bill, Charge, raise_if_unsaved
+from ._cluster import Home
 from ._errors import BallastError, RefusedError
+from ._inline import Lock, enter_loop
 from ._methods import GET_BUDGET
 from ._open_hold import OpenHold, checked_timeout
 from ._outage import is_outage
@@ -19,6 +25,7 @@ from ._platform import is_function
 from ._queue import Queue
 from ._refusals import HoldExpiredError
 from ._session import new_id
+from ._timers import Timer
 from ._wire import EXACT, Amount, Duration, Fields, as_sent, read_amount, to_text
 
 _ZERO = Decimal(0)
@@ -40,6 +47,11 @@ def _step_id() -> str:
     return f"meter-{new_id()}"
 
 
+def _without_wrong_cost(charge: Charge) -> Charge:
+    """The whole units of such a cost are booked, and the rest is a loss. An error would say that nothing was done."""
+    return replace(charge, error=None) if charge.error and is_wrong_cost(charge.error) else charge
+
+
 class _Step:
     """One hold of a meter. It does not refer to the meter, and charges even if that is dropped."""
 
@@ -47,33 +59,41 @@ class _Step:
         self._hold, self._idle, self._used = hold, idle, _ZERO
         self.loop = asyncio.get_running_loop()
         self._ended = asyncio.Event()
-        self._timer = self.loop.call_later(idle, self.end)
+        self._counting = threading.RLock()  # a blocking caller counts inline, while the loop may end the step
+        self._counted_at = time.monotonic()
+        self._timer = Timer(idle, self._end_if_idle)
         self._charging = _background.start(queue.call, self._charge_at_end(), on_cancel=self.end)
 
     def count(self, cost: Decimal, overrun: bool = False) -> bool:
         """Counts the cost if the step is open, and has room for it or may be overrun."""
-        used = EXACT.add(self._used, cost)
-        if self._ended.is_set() or (used > self._hold.amount and not overrun):
-            return False
-        self._used = used
-        self._timer.cancel()
-        self._timer = self.loop.call_later(self._idle, self.end)
-        return True
+        with self._counting:
+            used = EXACT.add(self._used, cost)
+            if self._ended.is_set() or (used > self._hold.amount and not overrun):
+                return False
+            self._used, self._counted_at = used, time.monotonic()
+            return True
 
     def end(self) -> None:
         self._timer.cancel()
-        self._ended.set()
+        with self._counting:
+            self._ended.set()
+
+    def _end_if_idle(self) -> None:
+        if (left := self._counted_at + self._idle - time.monotonic()) > 0:
+            self._timer = Timer(left, self._end_if_idle)
+        else:
+            self.end()
 
     def charge(self) -> asyncio.Task[Charge]:
         """Ends the step, and returns the task that charges it. If an earlier one got no answer, it tries again."""
         self.end()
         if self._charging.done() and (self._charging.exception() or self._charging.result().pending):
-            self._charging = self._hold.charge(self._used)
+            self._charging = self._hold.start(self._hold.charge(self._used))
         return self._charging
 
     async def _charge_at_end(self) -> Charge:
         await self._ended.wait()
-        self._hold.stop_extending()
+        self._hold.leave()
         return await self._hold.charge(self._used)
 
 
@@ -86,6 +106,7 @@ class AsyncMeter:
     _unit: Decimal | None = None
     """An amount with the ledger's decimal places, once the cluster has answered."""
     _may_have_caps = True
+    _home: Home | None = None
 
     def __init__(self, queue: Queue, account: str, step: Amount, options: MeterOptions) -> None:
         if unknown := options.keys() - MeterOptions.__annotations__.keys():
@@ -93,8 +114,9 @@ class AsyncMeter:
         self._queue, self._account, self._step_amount = queue, account, read_amount(step)
         self._details: Fields = dict(options)
         self._timeout = self._details.pop("timeout", None)
-        self._idle = checked_timeout(self._timeout)
-        self._adding = asyncio.Lock()
+        self._idle = checked_timeout(self._timeout).total_seconds()
+        self._adding = Lock()
+        self._summing = threading.RLock()
         self._is_closed = False
 
     async def add(self, cost: Amount, *, overrun: bool = False) -> None:
@@ -109,13 +131,15 @@ class AsyncMeter:
         if self._unit is not None and EXACT.quantize(amount, self._unit) != amount:
             raise ValueError(f"The cost {cost} has more decimal places than the ledger. Round it first.")
         if overrun:
+            await enter_loop()
             return await self._add_delivered(amount)
         async with self._adding:
             self._check_open()
             while amount and not (self._step and self._step.count(amount)):
+                await enter_loop()
                 await self._charge()
                 await self._hold(at_least=amount)
-            self.total = EXACT.add(self.total, amount)
+            self._add_to_total(amount)
 
     async def close(self) -> None:
         """Charges what was added, and releases the rest. During an outage the charge waits in the client's directory.
@@ -125,8 +149,9 @@ class AsyncMeter:
         self._is_closed = True
         if step := self._step:
             await _background.outlast(charging := step.charge())
-            if (error := raise_if_unsaved(self._note(step, charging.result())).error) and not is_outage(error):
-                raise error
+            charge = raise_if_unsaved(self._note(step, charging.result()))
+            if charge.error and not charge.pending:
+                raise charge.error
 
     async def __aenter__(self) -> AsyncMeter:
         return self
@@ -143,20 +168,25 @@ class AsyncMeter:
             with suppress(RuntimeError):  # the loop is closed
                 self._step.loop.call_soon_threadsafe(self._step.end)
 
+    def _add_to_total(self, amount: Decimal) -> None:
+        with self._summing:
+            self.total = EXACT.add(self.total, amount)
+
     def _check_open(self) -> None:
         if self._is_closed:
             raise RuntimeError("The meter is closed. Make a new one.")
 
     async def _add_delivered(self, amount: Decimal) -> None:
         """Counts the cost before it waits for anything, because the caller may be cancelled there."""
-        self.total, step = EXACT.add(self.total, amount), self._step
+        self._add_to_total(amount)
+        step = self._step
         if not amount or (step and step.count(amount)):
             return
         if step and step.count(amount, overrun=True):
             charge = await self._end(step)
         else:
             bill = Bill(_step_id(), self._account, to_text(amount), "none", as_sent(self._details))
-            charge = raise_if_unsaved(await self._queue.charge(bill))
+            charge = raise_if_unsaved(_without_wrong_cost(await self._queue.charge(bill, self._home)))
         if charge.error and not charge.pending:
             raise charge.error
 
@@ -173,7 +203,7 @@ class AsyncMeter:
         """Forgets the step, unless its charge was turned away, as with a wrong token. The next call repeats that."""
         if self._step is step and (not charge.pending or is_outage(charge.error)):
             self._step = None
-        return charge
+        return _without_wrong_cost(charge)
 
     async def _room_below_caps(self) -> Decimal | None:
         """Asks before a hold, because a hold that a cap refuses would tell its owner that work was refused."""
@@ -210,7 +240,7 @@ class AsyncMeter:
                 amount = refusal.available
         if hold.state == "made":
             self._unit = hold.amount
-        self._step = _Step(self._queue, hold, self._idle)
+        self._step, self._home = _Step(self._queue, hold, self._idle), hold.home
         if self._is_closed:  # by another task, meanwhile
             await self._charge()
             self._check_open()
@@ -221,7 +251,7 @@ class Meter:
     """Charges for a stream or a job as it goes. Use it in a `with` block, or call `close`."""
 
     def __init__(self, meter: AsyncMeter) -> None:
-        self._meter, self._process = _loop.run(meter._hold()), os.getpid()
+        self._meter, self._process = _loop.run(meter._hold(), changes=True, inline=False), os.getpid()
 
     @property
     def total(self) -> Decimal:
@@ -233,7 +263,7 @@ class Meter:
         if os.getpid() != self._process:
             raise RuntimeError("The meter belongs to the process before the fork. Make a new one.")
         if overrun or _loop.in_finalizer():
-            _loop.run_or_send(self._meter.add(cost, overrun=overrun))
+            _loop.run_or_send(self._meter.add(cost, overrun=overrun), self._meter._queue.call)
         else:
             _loop.run(self._meter.add(cost))
 
@@ -252,4 +282,4 @@ class Meter:
         if (error_type is GeneratorExit and not is_function()) or _loop.in_finalizer():
             _loop.send(self._meter.__aexit__(GeneratorExit), "The end of a meter")
         else:
-            _loop.run(self._meter.__aexit__(error_type), changes=True, keeps=True)
+            _loop.run(self._meter.__aexit__(error_type), changes=True, owner=self._meter._queue.call, inline=False)

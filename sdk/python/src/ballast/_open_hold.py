@@ -4,26 +4,40 @@ import asyncio
 import gc
 import re
 import time
-from collections.abc import Callable, Coroutine
+from collections.abc import Coroutine
 from contextlib import suppress
 from dataclasses import replace
+from datetime import timedelta
 from decimal import Decimal
-from functools import partial
-from typing import Any
+from typing import Any, TypeVar
 
 from . import _background
 from ._background import log
-from ._charge import Bill, Charge, HoldState, Rounding, raise_for_caller, raise_if_unsaved
-from ._errors import BallastError, RefusedError, UnknownOutcomeError, unknown_outcome
-from ._members import Delivery
+from ._charge import Bill, Charge, HoldState, Rounding, raise_if_unsaved
+from ._cluster import Binding, scale_in
+from ._errors import (
+    BallastError,
+    InvalidRequestError,
+    PendingChargeError,
+    RefusedError,
+    UnknownOutcomeError,
+    unknown_outcome,
+)
+from ._inline import Lock, enter_loop
 from ._methods import CAPTURE_HOLD, CREATE_HOLD, EXTEND_HOLD, VOID_HOLD
 from ._outage import Loan, is_outage
 from ._queue import PAUSE, Kept, Queue
 from ._refusals import ConflictError
+from ._request import Delivery
 from ._session import DELIVERY, checked_id
+from ._timers import Timer
+from ._unicode import checked_name
 from ._wire import Duration, Fields, Route, as_sent, read_amount, read_duration, to_text
 from .types import AppliedAmount
 
+T = TypeVar("T")
+
+DEFAULT_TIMEOUT = timedelta(minutes=1)
 FINALIZER_SECONDS = 1.0
 """The time that the collector gets for the finalizers that it has found."""
 NO_VERSION = 2**53 - 1
@@ -32,11 +46,19 @@ DETAILS = ("reference", "code", "event_time")
 """The fields that a hold passes on to its charge or its void."""
 
 
-def checked_timeout(timeout: Duration | None) -> float:
-    seconds = read_duration("1m" if timeout is None else timeout).total_seconds()
-    if seconds <= 0:
+def checked_timeout(timeout: Duration | None) -> timedelta:
+    length = DEFAULT_TIMEOUT if timeout is None else read_duration(timeout)
+    if length.total_seconds() <= 0:
         raise ValueError(f"The hold's timeout must be more than 0, but is {timeout}.")
-    return seconds
+    return length
+
+
+def _is_pending_charge(error: object, id: str) -> bool:
+    """Looks into groups too, because a TaskGroup wraps the errors of its tasks."""
+    if isinstance(error, PendingChargeError):
+        return error.id == id
+    inner = getattr(error, "exceptions", None)
+    return isinstance(inner, tuple) and any(_is_pending_charge(one, id) for one in inner)
 
 
 def _still_pending(id: str) -> UnknownOutcomeError:
@@ -56,7 +78,10 @@ def _collect_abandoned_blocks(seconds_apart: float) -> None:
 
 
 class OpenHold:
-    """Extends a hold until it ends. Its captures and voids run in order, in tasks that cannot be cancelled."""
+    """Extends a hold until it ends. Its charges, captures and voids run in order.
+
+    They must not be cancelled. So pass them to `start`, or run them inline with the hold's `owner`.
+    """
 
     def __init__(self, queue: Queue, fields: Fields, least: Decimal | None = None) -> None:
         """`least` is given for a meter's step: during an outage, it can do with that much."""
@@ -69,20 +94,29 @@ class OpenHold:
         """What is held, or lent during an outage."""
         self.state: HoldState = "none"
         self._queue, self._least, self._of_block = queue, least, least is None
-        self._account = to_text(fields["account"])
+        self._account = checked_name("account", to_text(fields["account"]))
         self._details = as_sent({name: fields[name] for name in DETAILS if fields.get(name)})
         self._kept: Kept | None = None
         self._has_callers_id = self._of_block and fields.get("id") is not None
-        self._interval = checked_timeout(fields.get("timeout")) / 3
-        self._timeout = read_duration(fields.get("timeout") or "1m")
-        self._call, self._fields = queue.call, fields | {"id": self.id, "timeout": self._timeout}
-        self._extender: asyncio.Task[None] | None = None
+        self._timeout = checked_timeout(fields.get("timeout"))
+        self._interval = self._timeout.total_seconds() / 3
+        self.owner, self._fields = queue.call, fields | {"id": self.id, "timeout": self._timeout}
+        self._binding = Binding(None)
+        self._call = queue.call_in(self._binding)
+        self.home = queue.cluster.home
+        """The cluster in which the work began."""
+        self._scale: int | None = None
+        self._opened_at: float | None = None
+        """Is set while the work runs."""
+        self._timer: Timer | None = None
+        self._extensions: set[asyncio.Task[None]] = set()
+        self._is_awaited = False
         self._ended = False
         self._was_given_up = False
         self._is_unanswered = False
         """The call for the hold has begun, and no answer says whether the hold was made."""
         self._delivery = Delivery()
-        self._ending = asyncio.Lock()
+        self._ending = Lock()
         self.unknown_capture: str | None = None
         """The id of a capture that may yet take effect."""
 
@@ -93,29 +127,28 @@ class OpenHold:
     async def open(self) -> None:
         self._queue.admit(self.id)
         self.is_abandoned = False
-        if self._has_callers_id:  # the caller may come back for the hold, or another worker may share it
-            await self._create()
-        else:
-            creating = asyncio.create_task(self._create())
-            self._start_closable(partial(self._void_if_cancelled, creating))  # a later task would miss the loop's end
-            try:
-                await creating
-            except asyncio.CancelledError:
-                self._was_given_up = True
-                if not creating.cancelled() and creating.exception():
-                    self._void_unanswered()
-                elif not creating.cancelled():
-                    await self.leave()
-                raise
-        self._extender = asyncio.create_task(self._keep_extending())
-
-    async def _create(self) -> None:
+        self._binding.home = None
         try:
             await self._queue.outage.ask(self._hold, Loan(self._account, self._borrow))
         except BallastError:
+            self._bind()
             if not self._of_block:  # a block's caller may come back with the error's id
                 self._void_unanswered()
             raise
+        except asyncio.CancelledError:
+            self._bind()
+            if not self._has_callers_id:  # the caller may come back for that hold, or another worker may share it
+                self._was_given_up = True
+                self._is_unanswered |= self.state == "made"
+                self._void_unanswered()
+            raise
+        self._bind()
+        self._opened_at = time.monotonic()
+        self._extend_later()
+
+    def _bind(self) -> None:
+        """Keeps all further calls in the cluster that has got the hold."""
+        self._binding.home = self.home = self._queue.cluster.home
 
     def _borrow(self, limit: Decimal) -> bool:
         most = read_amount(self._fields["amount"])
@@ -139,21 +172,14 @@ class OpenHold:
             except BallastError as error:  # it speaks only of the extension, and the hold was made
                 raise unknown_outcome(error, self.id) from error
         self.state, self.amount, self._is_unanswered = "made", applied.amount, False
+        self._scale = scale_in(applied.amount)
 
     def _void_unanswered(self) -> None:
         if self._is_unanswered and not self._has_callers_id:
             self._is_unanswered = False
-            self._start_closable(self._fence_or_void)
-
-    def _start_closable(self, work: Callable[[asyncio.Future[None]], Coroutine[Any, Any, None]]) -> None:
-        """Starts work in the background, with a future that is done once the client or the loop closes."""
-        closing = asyncio.get_running_loop().create_future()
-        _background.start(self._call, work(closing), on_cancel=closing.cancel)
-
-    async def _void_if_cancelled(self, creating: asyncio.Task[None], closing: asyncio.Future[None]) -> None:
-        await asyncio.wait([creating])
-        if creating.cancelled() and (self._is_unanswered or self.state == "made"):
-            await self._fence_or_void(closing)
+            closing = asyncio.get_running_loop().create_future()
+            task = _background.start(self.owner, self._fence_or_void(closing), on_cancel=closing.cancel)
+            _background.end_with_loop(task)
 
     async def _fence_or_void(self, closing: asyncio.Future[None]) -> None:
         """Uses up the hold's id with a hold that is certain to be refused. After a conflict, it voids the real hold.
@@ -173,54 +199,73 @@ class OpenHold:
             except RefusedError:
                 return  # it will never be made, or has ended
             except BallastError as error:
-                if not is_outage(error) or closing.done() or time.monotonic() >= expiry:
+                is_gone = self.home is not self._queue.cluster.home
+                if not is_outage(error) or is_gone or closing.done() or time.monotonic() >= expiry:
                     log.warning("The hold %s could not be voided, and will expire: %s", self.id, error)
                     return
             await asyncio.wait([closing], timeout=PAUSE)
 
-    async def leave(self) -> None:
-        """Waits for the captures that were called, and voids the hold if it is still open."""
+    def leave(self, error: object = None) -> bool:
+        """Notes the end of the block, with the error that leaves it. Returns True if `release` must follow."""
+        self._opened_at = None
         self.stop_extending()
-        if not self._ended:
-            await _background.outlast(_background.start(self._call, self._void_or_let_expire()))
+        if error and _is_pending_charge(error, self.id) and self._queue.withdraw(self.id):
+            self._ended, self._kept = True, None  # a void would wait for the cluster again, so the hold expires
+        return not self._ended or self._ending.is_locked
 
     def bill(self, cost: Decimal, rounding: Rounding | None = None) -> Bill:
         return Bill(self.id, self._account, to_text(cost), self.state, self._details, rounding=rounding)
 
-    def charge(self, cost: Decimal) -> asyncio.Task[Charge]:
-        """Charges a meter's step, for which no caller may be waiting. So every error is in the result."""
-        return _background.start(self._call, self._charge(cost))
+    def start(self, work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
+        return _background.start(self.owner, work)
 
-    def charge_or_raise(self, cost: Decimal, rounding: Rounding | None) -> asyncio.Task[Charge]:
+    def charge_or_raise(
+        self, cost: Decimal, rounding: Rounding | None, is_awaited: bool
+    ) -> Coroutine[Any, Any, Charge]:
+        """With `is_awaited`, a wrong cost raises, and the hold stays open for the corrected cost."""
+
         async def charge() -> Charge:
-            return raise_for_caller(await self._charge(cost, rounding))
+            return raise_if_unsaved(await self.charge(cost, rounding))
 
-        return _background.start(self._call, charge())
+        self._is_awaited = is_awaited
+        return charge()
 
-    def capture(self, fields: Fields) -> asyncio.Task[AppliedAmount]:
-        return _background.start(self._call, self._capture(fields))
+    def stop_awaiting(self) -> None:
+        self._is_awaited = False
+        if self._kept:
+            self._kept.stop_awaiting()
 
-    def void(self) -> asyncio.Task[AppliedAmount]:
-        return _background.start(self._call, self._void())
-
-    async def _charge(self, cost: Decimal, rounding: Rounding | None = None) -> Charge:
+    async def charge(self, cost: Decimal, rounding: Rounding | None = None) -> Charge:
+        """Unless a caller awaits the charge, every error is in the result."""
         if not cost:
-            await self._void_or_let_expire()
+            await self.release()
             return self.bill(cost).outcome()
         async with self._ending:
-            return await self._queue.send(self._hand_over(self.bill(cost, rounding)))
+            had_ended = self._ended
+            try:
+                return await self._queue.send(self._hand_over(self.bill(cost, rounding), self._is_awaited))
+            except InvalidRequestError:
+                self._take_back(had_ended)
+                raise
 
-    def _hand_over(self, bill: Bill) -> Kept:
+    def _take_back(self, had_ended: bool) -> None:
+        self._ended, self._kept = had_ended, None
+        if self.state == "maybe" and not had_ended:
+            self._queue.outage.owe(self._account, self.id, self.amount)
+        if self._opened_at is not None and not had_ended:
+            self._extend_later(max(self._next_extension - time.monotonic(), 0))
+
+    def _hand_over(self, bill: Bill, is_awaited: bool = False) -> Kept:
         """Leaves the end of the hold to the queue."""
         if self._kept and self._kept.bill.cost != bill.cost:
             raise ValueError(f"The hold {self.id} is charged with {self._kept.bill.amount}. It takes no other cost.")
         self.stop_extending()
-        self._ended, self._kept = True, self._kept or self._queue.keep(bill)
+        self._ended, self._kept = True, self._kept or self._queue.keep(bill, self.home, self._scale, is_awaited)
         return self._kept
 
-    async def _capture(self, fields: Fields) -> AppliedAmount:
+    async def capture(self, fields: Fields) -> AppliedAmount:
         if "amount" in fields and re.fullmatch(r"0+(\.0*)?", to_text(fields["amount"])):
-            return await self._void()
+            return await self.void()
         async with self._ending:
             fields = fields | {"id": self.unknown_capture or checked_id(fields.get("id"))}
             # After an error the caller may charge in another way, so a capture is kept only if it has no hold to end.
@@ -255,17 +300,19 @@ class OpenHold:
                 log.warning("The hold %s was voided before its capture, so nothing is charged. Use charge.", self.id)
             raise
 
-    async def _void(self) -> AppliedAmount:
+    async def void(self) -> AppliedAmount:
         async with self._ending:
             return await self._end(VOID_HOLD, self._details)
 
-    async def _void_or_let_expire(self) -> None:
+    async def release(self) -> None:
+        """Waits for the captures that were called, and voids the hold if it is still open."""
         try:
             async with self._ending:
                 # A void could overtake a capture whose outcome is unknown, and the work would be free.
                 if self._ended or self.unknown_capture:
                     return
                 if self.state == "maybe":
+                    await enter_loop()
                     self._mark_ended()
                     self._void_unanswered()
                 else:
@@ -289,29 +336,34 @@ class OpenHold:
             self._queue.outage.release(self._account, self.id)
 
     def stop_extending(self) -> None:
-        if self._extender:
-            self._extender.cancel()
+        timer, self._timer = self._timer, None
+        if timer:
+            timer.cancel()
+        for task in self._extensions.copy():
+            with suppress(RuntimeError):  # the loop is closed
+                task.get_loop().call_soon_threadsafe(task.cancel)
 
     async def _extend(self) -> None:
         await self._call(EXTEND_HOLD, {"hold": self.id, "timeout": self._timeout})
 
-    async def _keep_extending(self) -> None:
-        running: set[asyncio.Task[None]] = set()  # an extension that hangs must not delay the next
-        try:
-            begun, timeout = time.monotonic(), self._timeout.total_seconds()
-            await asyncio.sleep(self._interval)
-            while not self.is_abandoned:
-                running.add(task := asyncio.create_task(self._extend_or_warn()))
-                task.add_done_callback(running.discard)
-                if self._of_block and time.monotonic() - begun >= timeout:
-                    _collect_abandoned_blocks(seconds_apart=timeout)
-                await asyncio.sleep(self._interval)
+    def _extend_later(self, delay: float | None = None) -> None:
+        delay = self._interval if delay is None else delay
+        self._next_extension = time.monotonic() + delay
+        self._timer = Timer(delay, self._start_extension)
+
+    def _start_extension(self) -> None:
+        if self._opened_at is None or self._ended:  # the caller's thread has been faster than this timer
+            return
+        if self.is_abandoned:
             # The collector that found the block may also run a `finally` of it, whose capture comes first.
-            await asyncio.sleep(min(self._interval, FINALIZER_SECONDS))
-            _background.start(self._call, self._void_or_let_expire())
-        finally:
-            for task in running:
-                task.cancel()
+            self._timer = Timer(min(self._interval, FINALIZER_SECONDS), lambda: self.start(self.release()))
+            return
+        self._extend_later()  # an extension that hangs must not delay the next
+        self._extensions.add(task := asyncio.create_task(self._extend_or_warn()))
+        task.add_done_callback(self._extensions.discard)
+        timeout = self._timeout.total_seconds()
+        if self._of_block and time.monotonic() - (self._opened_at or 0) >= timeout:
+            _collect_abandoned_blocks(seconds_apart=timeout)
 
     async def _extend_or_warn(self) -> None:
         try:
@@ -321,3 +373,5 @@ class OpenHold:
             self.stop_extending()  # the hold has ended, and a capture will say how
         except BallastError as error:
             log.warning("The hold %s could not be extended, and may expire: %s", self.id, error)
+            if self.home is not self._queue.cluster.home:
+                self.stop_extending()

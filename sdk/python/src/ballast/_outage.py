@@ -10,6 +10,7 @@ from typing import Any, NamedTuple, TypeVar
 
 from . import _callbacks
 from ._errors import UnavailableError, UnknownOutcomeError
+from ._inline import enter_loop
 from ._wire import EXACT, Amount, read_amount
 
 T = TypeVar("T")
@@ -62,6 +63,7 @@ class Outage:
         """Makes a call. Returns None if the cluster is away, the client bills later, and any `loan` is granted."""
         if not self.bills_later:
             return await call()
+        await enter_loop()
         if self.is_on and (not loan or loan.take(await self._limit_of(loan.account))):
             return None
         task = asyncio.create_task(call())

@@ -1,106 +1,74 @@
-"""Tells a client's files from those of another cluster's client that has the same directory.
-
-Only the addresses can tell, because the copy that a split makes looks like a restored cluster.
-"""
+"""Tells a client's files from those of another cluster's client that has the same directory."""
 
 import hashlib
 import json
 import re
-import time
-import weakref
 from collections.abc import Iterable
 from dataclasses import dataclass
 from pathlib import Path
 
 from ._background import log
+from ._cluster import Home
 
 _USER = re.compile(r"(?<=://)[^/]*@")
-_ADVICE = "Give each cluster its own directory. See docs/reference/charges.md#several-clusters."
+_CLUSTER = "cluster:"
+"""A file lists its cluster's id among its URLs, because the library of 0.14.0 cannot read a file with another field."""
 
 
 @dataclass(frozen=True)
 class Origin:
     """What a file says about the client that wrote it. Some stored files say nothing."""
 
-    urls: frozenset[str] = frozenset()
-    other_urls: frozenset[str] = frozenset()
-    """The addresses of the other clusters for which the writer's process used the directory."""
+    urls: frozenset[str]
+    cluster: str | None
+
+    @property
+    def tag(self) -> str:
+        """Makes a file's name differ from that of another cluster's file for the same id."""
+        return "-" + hashlib.sha256((self.cluster or ",".join(sorted(self.urls))).encode()).hexdigest()[:8]
+
+    def as_stored(self) -> dict[str, list[str]]:
+        return {"urls": ([_CLUSTER + self.cluster] if self.cluster else []) + sorted(self.urls)}
 
 
 def read_origin(content: bytes) -> Origin:
-    """Reads what Owner.origin has returned. It raises a ValueError or a TypeError if that is damaged."""
+    """Reads a file's origin. It raises a ValueError or a TypeError if that is damaged."""
     pairs = json.loads(content, object_pairs_hook=list)
     # In a file of version 1, the origin is the first of two fields with the name "version".
     origin = next((value for name, value in pairs if name in ("origin", "version") and isinstance(value, list)), [])
-    return Origin(**{name: frozenset(urls) for name, urls in origin})
+    urls = set(map(str, dict(origin).get("urls", [])))
+    ids = {url for url in urls if url.startswith(_CLUSTER)}
+    return Origin(frozenset(urls - ids), min(ids).removeprefix(_CLUSTER) if ids else None)
 
 
 class Owner:
     """A client that keeps its charges in a directory."""
 
-    def __init__(self, path: Path, urls: Iterable[str], patience: float) -> None:
-        self._path = path.resolve()
+    def __init__(self, urls: Iterable[str]) -> None:
         self._urls = frozenset(_USER.sub("", url).lower() for url in urls)
-        self._other_urls: set[str] = set()  # it never shrinks, because a closed client leaves its files behind
-        self._alone_from = time.monotonic() + patience  # a program makes its clients one after the other
-        self.has_postponed = False
-        """A file of the last scan has to wait for the program's other clients."""
-        self._warned_of: set[Origin] = set()
+        self._warned_of: set[str] = set()
 
-    def open(self) -> None:
-        """Meets the other clients of this process that have the directory."""
-        if id(self) in _open_owners:
-            return
-        _open_owners[id(self)] = self
-        for reference in _open_owners.valuerefs():
-            other = reference()
-            if other and other._path == self._path and self._urls.isdisjoint(other._urls):
-                self._meet(other)
+    def origin(self, home: Home) -> Origin:
+        return Origin(self._urls, home.id)
 
-    def _meet(self, other: "Owner") -> None:
-        if not other._urls <= self._other_urls:
-            about = min(other._urls), min(self._urls), self._path, _ADVICE
-            log.warning("The clients for %s and %s both keep their charges in %s. %s", *about)
-        self._other_urls.update(other._urls)
-        other._other_urls.update(self._urls)
-
-    def close(self) -> None:
-        _open_owners.pop(id(self), None)
-
-    def stop_waiting(self) -> None:
-        """Stops waiting for the program's other clients."""
-        self._alone_from = 0.0
-
-    @property
-    def is_alone(self) -> bool:
-        return not self._other_urls
-
-    @property
-    def tag(self) -> str:
-        """Makes a file's name differ from that of another cluster's file for the same id."""
-        return "-" + hashlib.sha256(",".join(sorted(self._urls)).encode()).hexdigest()[:8]
-
-    @property
-    def origin(self) -> dict[str, list[str]]:
-        """What this client writes into its files."""
-        return {"urls": sorted(self._urls), "other_urls": sorted(self._other_urls)}
-
-    def owns(self, origin: Origin) -> bool:
+    def has_address_of(self, origin: Origin) -> bool:
         return not self._urls.isdisjoint(origin.urls)
 
-    def may_send(self, origin: Origin, file: Path) -> bool:
-        """Reports whether a file is for this client's cluster, which may have had other addresses then."""
-        if self.owns(origin):
-            return True
-        if self.is_alone and self._urls.isdisjoint(origin.other_urls):
-            must_wait = time.monotonic() < self._alone_from
-            self.has_postponed |= must_wait
-            return not must_wait
-        if origin not in self._warned_of:
-            self._warned_of.add(origin)
-            about = min(self._urls), min(origin.urls, default="an unknown cluster"), file, _ADVICE
-            log.warning("The client for %s does not send the charges for %s, such as %s. %s", *about)
-        return False
+    def owns(self, origin: Origin, home: Home) -> bool | None:
+        """Reports whether a file is for a cluster. Returns None if only the cluster's first answer can tell."""
+        if origin.cluster and not home.is_reached:
+            return None
+        return origin.cluster == home.id if origin.cluster and home.id else self.has_address_of(origin)
 
-
-_open_owners: weakref.WeakValueDictionary[int, Owner] = weakref.WeakValueDictionary()
+    def warn_once(self, origin: Origin, file: Path) -> None:
+        cluster = origin.cluster or min(origin.urls, default="that they do not name")
+        if cluster not in self._warned_of:
+            self._warned_of.add(cluster)
+            log.warning(
+                "The client for %s does not send the charges for the cluster %s, such as %s. To hand a charge over, "
+                "pass its file's content to the right client's repeat_charge. "
+                "See docs/reference/charges.md#several-clusters.",
+                min(self._urls),
+                cluster,
+                file,
+            )

@@ -3,21 +3,26 @@
 import asyncio
 import os
 import random
+import re
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
-from contextlib import AbstractContextManager, aclosing
-from dataclasses import dataclass, field, replace
+from contextlib import AbstractContextManager, closing
+from dataclasses import dataclass, field
 from typing import Any
 
 from ._background import log
 from ._balancer import MAX_RESENDS
 from ._batch import Batcher
-from ._errors import UnavailableError, as_refused_charge, as_remembered, error_of, unknown_outcome
+from ._cluster import Cluster, scale_in
+from ._errors import BallastError, UnavailableError, as_refused_charge, as_remembered, error_of, unknown_outcome
 from ._feed import Feed
 from ._hold_order import HoldOrder
-from ._members import Members, Reply, Request
+from ._inline import enter_loop, is_inline
+from ._members import Members
+from ._request import Reply, Request
 from ._slots import Slots
 from ._token import Token
+from ._unicode import checked_name
 from ._wire import Fields, Route, is_fragile, read_duration, with_id_in_query
 
 # If the leader hangs, another member waits up to 3 s for it before it asks the new one.
@@ -26,14 +31,19 @@ FIRST_PAUSE, LONGEST_PAUSE = 0.02, 1.0
 # By default, a feed asks for frequent heartbeats, so that silence shows soon. Its caller gets one a second.
 HEARTBEAT, CALLERS_HEARTBEAT = "250ms", 1.0
 MAX_ID_BYTES = 255
+_CONTROL = re.compile(r"[\x00-\x1f\x7f]")
 # The name of an option that only the library gives: a Delivery.
 DELIVERY = "_delivery"
+# Another such option: a Binding.
+BINDING = "_binding"
 # This option makes a new attempt only if all earlier attempts were too early.
 RETRY_EARLY = "_retry_early"
 # A report may take minutes, and another try would begin it again.
 REPORTS = ("{ledger}/report", "{ledger}/revenue")
 # Another attempt cannot change these refusals.
 PERMANENT = ("invalid", "conflict", "superseded", "too_old")
+# Another try would end with these reasons too.
+FINAL_REASONS = ("read_too_long", "withdrawn", "cluster_gone")
 
 
 @dataclass(frozen=True)
@@ -58,8 +68,7 @@ class Settings:
     ca: str | None
     timeout: float
     around_call: AroundCall | None
-    learned: list[str] = field(default_factory=list)
-    """What the members have named. It outlasts an event loop."""
+    cluster: Cluster = field(default_factory=Cluster)
 
 
 def new_id() -> str:
@@ -74,22 +83,25 @@ def checked_id(id: object) -> str:
     if not isinstance(id, str):
         raise TypeError(f"An id is text, but got {type(id).__name__}. Pass str(id).")
     # A member would make up an id for an empty one at each try. A header cannot carry the others.
-    if not id or id != id.strip(" ") or min(id) < " " or "\x7f" in id:
+    if not id or id != id.strip(" ") or _CONTROL.search(id):
         raise ValueError(f"The id {id!r} is empty, has a control character, or begins or ends with a space.")
-    if len(id.encode()) > MAX_ID_BYTES:  # a member checks that too, but a huge id would fail the whole batch
+    # A member checks the length too, but a huge id would fail the whole batch.
+    if len(checked_name("id", id).encode()) > MAX_ID_BYTES:
         raise ValueError(f"The id {id[:40]!r}... has more than {MAX_ID_BYTES} bytes.")
     return id
 
 
 class Session:
-    """A client's state in one event loop."""
+    """A client's state in one event loop. Blocking callers use the state in the library's loop, also inline."""
 
     def __init__(self, settings: Settings) -> None:
         self._timeout = settings.timeout
-        self._members = Members(settings.urls, settings.learned, settings.token, settings.ca, settings.timeout)
+        self._members = Members(settings.urls, settings.cluster, settings.token, settings.ca, settings.timeout)
         self._slots = Slots(self._members)
         self._batcher = Batcher(self._members)
         self._holds = HoldOrder()
+        self._in_loop = 0
+        """How many tries the event loop is making."""
 
     async def close(self) -> None:
         await self._members.close()
@@ -98,7 +110,10 @@ class Session:
         deadline, try_timeout = time.monotonic() + self._timeout, min(FIRST_TRY_TIMEOUT, self._timeout / 4)
         if route.path.endswith(REPORTS):
             try_timeout = self._timeout
-        return Request(route.method, *route.encode(fields), deadline, try_timeout, id, changes=route.changes)
+        path, body = route.encode(fields)
+        if route.method == "GET" and is_fragile(path):
+            path = with_id_in_query(path)
+        return Request(route.method, path, body, deadline, try_timeout, id, changes=route.changes)
 
     async def call(self, route: Route, fields: Fields, around_call: AroundCall | None) -> Any:
         """Returns the route's answer, or raises a BallastError. A hook that was stored could keep its client alive."""
@@ -118,17 +133,21 @@ class Session:
     async def _call(self, route: Route, fields: Fields, id: str | None) -> Any:
         retry_refused = (route.batched or route.previews) and fields.pop("retry_refused", False)
         retry_early = fields.pop(RETRY_EARLY, False)
-        delivery = fields.pop(DELIVERY, None)
+        delivery, binding = fields.pop(DELIVERY, None), fields.pop(BINDING, None)
         hold = fields.get("hold")
         request = self._request(route, fields, id)
-        request.delivery = delivery
+        request.delivery, request.binding = delivery, binding
         if route.name == "lease_top_ups":
             # Only its own answer names the leased top-ups, so a lease is not resent early.
             request.resends = MAX_RESENDS
-        send = self._batcher.send if route.batched else self._send_singly
-        reply = await self._holds.run(
-            route, id, fields, lambda: self._attempt(request, send, retry_refused, retry_early)
-        )
+        send = self._send_batched if route.batched else self._send_singly
+        earlier, created = self._holds.begin(route, id, fields) if id and route.batched else ([], [])
+        try:
+            for creation in earlier:
+                await creation.wait()
+            reply = await self._attempt(request, send, retry_refused, retry_early)
+        finally:
+            self._holds.end(created)
         if reply.status != 200 and route.name == "create_charge":
             job = f"hold={hold!r}" if hold else f"id={id!r}"
             raise error_of(reply.status, as_refused_charge(reply.body, job, _is_remembered_refusal(reply)), id)
@@ -136,6 +155,8 @@ class Session:
             raise error_of(reply.status, as_remembered(reply.body) if _is_remembered_refusal(reply) else reply.body, id)
         for warning in reply.body.get("effect", {}).get("warnings", []):
             log.warning("Account %s: %s", fields.get("account"), warning)
+        if route.name in ("create_hold", "create_charge") and request.home and "amount" in reply.body:
+            request.home.note_scale(fields["account"], scale_in(reply.body["amount"]))
         return route.answer(reply.body)
 
     async def _attempt(
@@ -151,20 +172,36 @@ class Session:
             reply = await self._retry(request, send)
         return reply
 
-    async def _send_singly(self, request: Request) -> Reply:
-        if request.method == "GET" and is_fragile(request.path):
-            request = replace(request, path=with_id_in_query(request.path))
-        return await self._slots.send(request)
+    def _send_batched(self, request: Request) -> Awaitable[Reply]:
+        return self._send(request, self._batcher.send, may_go_alone=not is_fragile(request.path))
+
+    def _send_singly(self, request: Request) -> Awaitable[Reply]:
+        return self._send(request, self._slots.send, may_go_alone=True)
+
+    async def _send(
+        self, request: Request, in_loop: Callable[[Request], Awaitable[Reply]], may_go_alone: bool
+    ) -> Reply:
+        """Makes one try. A blocking caller sends its own request, unless there are others that it could join."""
+        if is_inline():
+            if may_go_alone and not self._in_loop and (reply := await self._members.send_inline(request)):
+                return reply
+            await enter_loop()
+        self._in_loop += 1
+        try:
+            return await in_loop(request)
+        finally:
+            self._in_loop -= 1
 
     async def _retry(self, request: Request, send: Callable[[Request], Awaitable[Reply]]) -> Reply:
         """Tries one member after the other, and returns the reply that settles the request."""
-        in_doubt, pause, failure = False, FIRST_PAUSE, None
+        request.in_doubt, pause, failure = False, FIRST_PAUSE, None
         # A later try would hardly be answered in time, and would only turn "not done" into "unknown".
         last_try = request.deadline - min(self._timeout / 8, LONGEST_PAUSE)
         while (reply := await send(request)).retryable:
-            if reply.body.get("reason") == "read_too_long":  # another try would take just as long
-                raise UnavailableError(reply.body, request.id)
-            in_doubt |= reply.in_doubt and request.changes
+            if reply.body.get("reason") in FINAL_REASONS:
+                raise _failure(request, reply)
+            await enter_loop()
+            request.in_doubt |= reply.in_doubt and request.changes
             failure = max(reply, failure or reply, key=_detail)
             request.resends += reply.abandoned
             if reply.abandoned and request.resends == 1:
@@ -173,12 +210,11 @@ class Session:
             if reply.timed_out:
                 request.try_timeout *= 2
             jittered = random.uniform(pause / 2, pause)
-            if time.monotonic() + jittered >= last_try or self._members.http.is_closed:
-                error = UnavailableError(failure.body, request.id)
-                raise unknown_outcome(error) if in_doubt else error
+            if time.monotonic() + jittered >= last_try or self._members.pool.is_closed:
+                raise _failure(request, failure)
             await asyncio.sleep(jittered)
             pause = min(2 * pause, LONGEST_PAUSE)
-        in_doubt |= reply.status != 200 and reply.met_bug and request.changes
+        in_doubt = request.in_doubt or (reply.status != 200 and reply.met_bug and request.changes)
         # Only the ledger's own refusals have an attempt. Other errors, such as that of a token
         # that was revoked meanwhile, say nothing about an earlier try.
         if in_doubt and reply.status != 200 and "attempt" not in reply.body:
@@ -189,7 +225,7 @@ class Session:
         """Yields the parts of the feed. If the connection fails, it resumes after the last one at the next member."""
         pace, quiet_until = 0 if "heartbeat" in fields else CALLERS_HEARTBEAT, 0.0
         heartbeat = read_duration(fields.setdefault("heartbeat", HEARTBEAT)).total_seconds()
-        async with aclosing(Feed(self._members, heartbeat)) as feed:
+        with closing(Feed(self._members, heartbeat)) as feed:
             while (reply := await self._retry(self._request(route, fields), feed.connect)).status == 200:
                 while reply.status == 200:
                     fields.update(from_now=None, after_sequence=reply.body["sequence"], after_link=reply.body["link"])
@@ -203,9 +239,14 @@ class Session:
         raise error_of(reply.status, reply.body, None)
 
 
-def _detail(reply: Reply) -> tuple[bool, bool]:
-    """Ranks failures. A member's own report says more than a failed connection, and that more than no try."""
-    return "status" in reply.body, reply.member is not None
+def _failure(request: Request, reply: Reply) -> BallastError:
+    error = UnavailableError(reply.body, request.id)
+    return unknown_outcome(error) if request.in_doubt else error
+
+
+def _detail(reply: Reply) -> tuple[bool, bool, bool]:
+    """Ranks failures by how much they say: a wrong cluster, a member's own report, a failed connection, no try."""
+    return reply.body.get("reason") == "other_cluster", "status" in reply.body, reply.member is not None
 
 
 def _is_about_time(reply: Reply) -> bool:

@@ -3,7 +3,8 @@
 import asyncio
 
 from ._backlog import Backlog
-from ._members import Members, Reply, Request
+from ._members import Members
+from ._request import Reply, Request
 
 MAX_IN_FLIGHT = 32
 

@@ -24,13 +24,13 @@ class Token:
         if not (self._secret.isascii() and self._secret.isprintable()):
             raise ValueError("The token has characters that no token has. Copy it again.")
 
-    def headers(self) -> dict[bytes, bytes]:
+    def header(self) -> bytes:
         """Returns the header for a request. While the file is missing or empty, it has the last secret."""
         if self._file and time.monotonic() - self._read_at >= READ_EVERY:
             with suppress(OSError, ValueError):
                 self._secret = _read(self._file)
             self._read_at = time.monotonic()
-        return {b"Authorization": f"Bearer {self._secret}".encode()} if self._secret else {}
+        return f"Authorization: Bearer {self._secret}\r\n".encode() if self._secret else b""
 
     def refuse_if_exposed(self, urls: Sequence[str]) -> None:
         """Raises if the token would travel to another host without TLS."""

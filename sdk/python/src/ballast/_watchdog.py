@@ -5,15 +5,18 @@ leader, so the member counts as silent only when another one can serve and it ca
 """
 
 import asyncio
-import statistics
 import time
 from collections import deque
-from collections.abc import AsyncGenerator, Awaitable, Callable, Coroutine, Iterable, Sequence
+from collections.abc import Callable, Coroutine, Iterable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Any, TypeVar
 
 import anyio
+
+from ._background import end_with_loop
+from ._http import Exchange
+from ._timers import Timer
 
 T = TypeVar("T")
 
@@ -49,7 +52,8 @@ class Peers:
         """Returns the time after which an answer is overdue."""
         if heartbeat:
             return heartbeat + LEAST_PATIENCE  # heartbeats keep their pace, however distant the member is
-        return self.bounded(OVERDUE_FACTOR * statistics.median_low(self.latencies or [0.0]))
+        latencies = sorted(self.latencies) or [0.0]
+        return self.bounded(OVERDUE_FACTOR * latencies[(len(latencies) - 1) // 2])
 
     def bounded(self, seconds: float) -> float:
         return min(max(self.least_patience, seconds), MOST_PATIENCE)
@@ -57,7 +61,7 @@ class Peers:
     def start(self, work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
         self.tasks.add(task := asyncio.create_task(work))
         task.add_done_callback(self.tasks.discard)
-        _end_with_loop(task)
+        end_with_loop(task)
         return task
 
 
@@ -66,41 +70,36 @@ class Watchdog:
 
     def __init__(self, member: str, peers: Peers) -> None:
         self._member, self._peers = member, peers
-        self._waits: set[anyio.CancelScope] = set()
-        self._alarm: asyncio.TimerHandle | asyncio.Task[None] | None = None
+        self._waits: set[Exchange] = set()
+        self._alarm: Timer | asyncio.Task[None] | None = None
 
-    async def wait(self, answer: Awaitable[T], heartbeat: float = 0, **_for_one_url: object) -> T:
-        """Returns the answer, or raises SilenceError. The next part of a feed is due only after its `heartbeat`.
+    async def wait(self, exchange: Exchange, heartbeat: float = 0, **_for_one_url: object) -> None:
+        """Waits for the exchange, or fails it with a SilenceError. A feed's next part is due after its `heartbeat`.
 
         If the caller is cancelled, the check goes on, so that calls with short deadlines leave a silent member too.
         """
-        begun = time.monotonic()
-        with anyio.CancelScope() as scope:
-            self._waits.add(scope)
-            self._arm(heartbeat)
-            try:
-                result = await answer
-            except Exception:
-                if self._waits == {scope}:
-                    self.disarm()
-                raise
-            finally:
-                self._waits.discard(scope)
+        self._waits.add(exchange)
+        self._arm(heartbeat, waited=time.monotonic() - exchange.begun)
+        try:
+            await exchange.wait()
+        finally:
+            self._waits.discard(exchange)
+        if not exchange.error:
             if not heartbeat:
-                self._peers.latencies.append(time.monotonic() - begun)
+                self._peers.latencies.append(time.monotonic() - exchange.begun)
             self.disarm()
             self._arm()
-            return result
-        raise SilenceError("it is silent, and another member can serve")
+        elif not self._waits:
+            self.disarm()
 
     def disarm(self) -> None:
         if self._alarm:
             self._alarm.cancel()
             self._alarm = None
 
-    def _arm(self, heartbeat: float = 0) -> None:
+    def _arm(self, heartbeat: float = 0, waited: float = 0) -> None:
         if self._waits and not self._alarm:
-            self._alarm = asyncio.get_running_loop().call_later(self._peers.patience(heartbeat), self._ring)
+            self._alarm = Timer(self._peers.patience(heartbeat) - waited, self._ring)
 
     def _ring(self) -> None:
         self._alarm = self._peers.start(self._check())
@@ -114,8 +113,8 @@ class Watchdog:
         self._alarm = None
         if substitute:
             self._peers.replace(self._member, substitute)
-            for scope in self._waits:
-                scope.cancel()
+            for exchange in self._waits:
+                exchange.fail(SilenceError("it is silent, and another member can serve"))
             self._waits.clear()
 
 
@@ -148,29 +147,6 @@ def dismiss(probes: Iterable[asyncio.Task[Any]]) -> None:
     for probe in probes:
         with suppress(RuntimeError):  # the loop is closed
             probe.get_loop().call_later(LINGER, probe.cancel)
-
-
-def _end_with_loop(task: asyncio.Task[Any]) -> None:
-    """Ends even a task that began after asyncio.run had cancelled all others, such as the probe of a last void.
-
-    asyncio.run closes the open generators last, so a generator stays open while the task runs.
-    """
-
-    async def guard() -> AsyncGenerator[None, None]:
-        try:
-            yield
-        except GeneratorExit:
-            task.remove_done_callback(advance)
-            while task.cancel():  # httpx can swallow a cancellation
-                await asyncio.wait([task], timeout=GRACE)
-
-    def advance(_: object = None) -> None:
-        with suppress(StopIteration, StopAsyncIteration):
-            generator.asend(None).send(None)
-
-    generator = guard()
-    advance()
-    task.add_done_callback(advance)
 
 
 def _serves(probe: asyncio.Task[bool]) -> bool:

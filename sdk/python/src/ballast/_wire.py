@@ -12,6 +12,8 @@ from types import UnionType
 from typing import TYPE_CHECKING, Any
 from urllib.parse import quote, urlencode
 
+from ._unicode import mended
+
 Amount = Decimal | str
 """A decimal of the ledger, such as "5.00". Never a float."""
 Duration = timedelta | str
@@ -115,8 +117,12 @@ def to_text(value: object) -> str:
     raise TypeError(f"Ballast takes no value of type {type(value).__name__} here.")
 
 
+_AMOUNT = re.compile(r"\d{1,30}(\.\d{1,40})?", re.ASCII)
+_LONG_COST = re.compile(r"\d{1,30}\.\d{41,}", re.ASCII)
+
+
 def read_amount(amount: object) -> Decimal:
-    if not re.fullmatch(r"\d{1,30}(\.\d{1,40})?", text := to_text(amount), re.ASCII):
+    if not _AMOUNT.fullmatch(text := to_text(amount)):
         limits = "with at most 30 digits before the point and 40 after it"
         raise ValueError(f'Expected an amount of 0 or more, such as "0.05", {limits}, but got {amount!r}.')
     return Decimal(text)
@@ -124,7 +130,7 @@ def read_amount(amount: object) -> Decimal:
 
 def read_cost(cost: object) -> Decimal:
     """Reads a cost with any number of decimal places, because its work is already delivered."""
-    if re.fullmatch(r"\d{1,30}\.\d{41,}", text := to_text(cost), re.ASCII):
+    if _LONG_COST.fullmatch(text := to_text(cost)):
         # ROUND_05UP leaves a trace of what it cuts off, so a later rounding up or down has the same result.
         return Decimal(text).quantize(Decimal("1e-40"), ROUND_05UP, EXACT)
     return read_amount(cost)
@@ -150,13 +156,13 @@ def _plain_field(name: str, value: object) -> object:
 
 def _plain(value: object) -> object:
     # None is sent as null. If it were left out, a capture of None would take the whole hold.
-    if value is None or isinstance(value, str | int):
+    if value is None or isinstance(value, (str, int)):
         return value
     if isinstance(value, Record):
         return value.to_dict()
     if isinstance(value, dict):
         return {name.removesuffix("_"): _plain_field(name, item) for name, item in value.items()}
-    if isinstance(value, list | tuple):
+    if isinstance(value, (list, tuple)):
         return [_plain(item) for item in value]
     return to_text(value)
 
@@ -166,7 +172,7 @@ to_json = json.JSONEncoder(ensure_ascii=False, separators=(",", ":")).encode
 
 def as_sent(fields: Fields) -> Fields:
     """Returns the fields as a member would read them. It raises now for those that could not be sent later."""
-    return dict(json.loads(to_json(_plain(fields)).encode()))
+    return dict(mended("", _plain(fields))) if fields else {}
 
 
 # The id has one of the characters / \ ? # % ; or a space, or it is "." or "..".
@@ -176,7 +182,7 @@ _FRAGILE = re.compile(r"/v1/[^/?]+/([^/?]*%(2F|5C|3F|23|25|3B|20)|(%2E){1,2}([/?
 def _path_segment(name: str, value: object) -> str:
     if not (text := to_text(value)):
         raise ValueError(f"The {name} is empty.")
-    return quote(text, safe="").replace(".", "%2E")  # httpx would remove the ids "." and ".."
+    return quote(text, safe="").replace(".", "%2E")  # a proxy would remove the ids "." and ".."
 
 
 def is_fragile(path: str) -> bool:
@@ -221,13 +227,20 @@ class Route:
     joins_pages: bool = False
     previews: bool = False
 
-    @property
+    @functools.cached_property
     def changes(self) -> bool:
         """Reports whether a request without an answer may have taken effect."""
         return self.method == "POST" and not self.previews
 
     def encode(self, fields: Fields) -> tuple[str, bytes]:
         """Returns the request's path with its query, and its body."""
+        try:
+            return self._encode(fields)
+        except UnicodeEncodeError:
+            pass
+        return self._encode(mended("", fields))
+
+    def _encode(self, fields: Fields) -> tuple[str, bytes]:
         path, fields = self.path, dict(fields)
         if "{" in path:
             path = re.sub(r"{(\w+)}", lambda name: _path_segment(name[1], fields.pop(name[1])), path)
