@@ -30,6 +30,8 @@ FIRST_TRY_TIMEOUT = 4.0
 FIRST_PAUSE, LONGEST_PAUSE = 0.02, 1.0
 # By default, a feed asks for frequent heartbeats, so that silence shows soon. Its caller gets one a second.
 HEARTBEAT, CALLERS_HEARTBEAT = "250ms", 1.0
+# After calls of several threads have met, the next ones are likely to meet too, and to share a request.
+SHARE_FOR = 0.02
 MAX_ID_BYTES = 255
 _CONTROL = re.compile(r"[\x00-\x1f\x7f]")
 # The name of an option that only the library gives: a Delivery.
@@ -100,6 +102,7 @@ class Session:
         self._slots = Slots(self._members)
         self._batcher = Batcher(self._members)
         self._holds = HoldOrder()
+        self._shares_until = 0.0
         self._in_loop = 0
         """How many tries the event loop is making."""
 
@@ -183,7 +186,10 @@ class Session:
     ) -> Reply:
         """Makes one try. A blocking caller sends its own request, unless there are others that it could join."""
         if is_inline():
-            if may_go_alone and not self._in_loop and (reply := await self._members.send_inline(request)):
+            if self._in_loop:
+                self._shares_until = time.monotonic() + SHARE_FOR
+            is_alone = not self._in_loop and time.monotonic() >= self._shares_until
+            if may_go_alone and is_alone and (reply := await self._members.send_inline(request)):
                 return reply
             await enter_loop()
         self._in_loop += 1
