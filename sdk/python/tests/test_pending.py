@@ -3,7 +3,7 @@
 import pickle
 import tempfile
 from collections.abc import Generator
-from contextlib import nullcontext
+from contextlib import contextmanager, nullcontext
 from decimal import Decimal
 from pathlib import Path
 
@@ -43,7 +43,17 @@ def test_a_charge_without_an_answer_raises_and_is_sent_if_its_block_goes_on(
 
 
 def test_a_charge_whose_error_leaves_its_block_is_sent_no_more(proxy: Proxy, client: Ballast, alice: str) -> None:
-    with Ballast(proxy.url) as service:
+    running: list[ballast.CallInfo] = []
+
+    @contextmanager
+    def follow(call: ballast.CallInfo) -> Generator[None, None, None]:
+        running.append(call)
+        try:
+            yield
+        finally:
+            running.remove(call)
+
+    with Ballast(proxy.url, around_call=follow) as service:
         with pytest.raises(PendingChargeError) as raised, service.hold(alice, "1.00") as hold:
             turn_away(proxy)
             try:
@@ -54,6 +64,7 @@ def test_a_charge_whose_error_leaves_its_block_is_sent_no_more(proxy: Proxy, cli
         assert service.charge_stats().pending == 0
         tries = proxy.count("/v1/charges")
         proxy.then = lambda request: request.forward() if proxy.count("/v1/charges") > tries + 1 else None
+        until(lambda: not running)
     assert client.get_account(alice).posted == 10
     assert client.repeat_charge(raised.value.request).error is None
     assert client.get_account(alice).available == Decimal("9.60")
