@@ -48,6 +48,11 @@ export class Directory {
     });
   }
 
+  /** Adds the cluster's id to a file that was written before the client knew the id. */
+  nameCluster(bill: Bill, cluster: Cluster, file: string): Promise<void> {
+    return this.#inTurn(() => this.#replace(file, writeBill(bill, this.owner.fields(cluster))));
+  }
+
   /** Removes a bill. It notes first what is uncharged, and returns false if another worker has done that. */
   async settle(bill: Bill, cluster: Cluster, loss: Charge | undefined, file: string | undefined): Promise<boolean> {
     let isFirst = true;
@@ -126,6 +131,10 @@ export class Directory {
   /** Writes a whole file at once, unless the file has content already. */
   async #write(file: string, text: string): Promise<void> {
     if (await stat(file).then(({ size }) => size > 0, falseFor("ENOENT"))) return;
+    await this.#replace(file, text);
+  }
+
+  async #replace(file: string, text: string): Promise<void> {
     const draft = join(this.#path, `${randomUUID()}.tmp`);
     try {
       await sync(draft, `${text}\n`);

@@ -11,6 +11,8 @@ export class Kept {
   since = Date.now();
   applied?: AppliedAmount;
   file?: string;
+  /** The client wrote the file before it knew its cluster's id. */
+  lacksClusterId = false;
   /** What the file says about its cluster, if another process wrote the file. */
   origin?: Origin;
   /** Its caller still waits, and can call again with another cost. */

@@ -259,6 +259,7 @@ export class Queue {
     const charge = await this.#book(kept);
     if (!charge) return void this.#remove(kept); // another cluster's file stays as it is
     if (kept.isPending) kept.charge = charge;
+    if (charge.pending) await this.#nameCluster(kept);
     if (charge.pending && this.#members.hasLeft(kept.cluster)) return this.#leaveBehind(kept);
     if (showsOutage(kept)) this.outage.note(isOutage(charge.error));
     if (charge.pending) throw charge.error!;
@@ -324,7 +325,16 @@ export class Queue {
   }
 
   async #save(kept: Kept): Promise<void> {
+    if (kept.file) return;
+    kept.lacksClusterId = kept.cluster.id === undefined;
     kept.file ??= await this.#directory?.save(kept.bill, kept.cluster).catch(warnOfDisk);
+  }
+
+  /** A file with only addresses would go to any cluster that takes these addresses. */
+  async #nameCluster(kept: Kept): Promise<void> {
+    if (!kept.file || !kept.lacksClusterId || kept.cluster.id === undefined || !this.#isKept(kept)) return;
+    kept.lacksClusterId = false;
+    await this.#directory!.nameCluster(kept.bill, kept.cluster, kept.file).catch(warnOfDisk);
   }
 
   #wake(): void {

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { Ballast, PendingChargeError } from "ballastdb";
 import { startCluster } from "ballastdb/testing";
-import { available, cluster, funded, newDir, serve, until } from "./support.mjs";
+import { available, cluster, funded, newDir, proxy, serve, until } from "./support.mjs";
 
 /** Starts another cluster that has the account too. */
 async function startOther(t, account) {
@@ -90,4 +90,16 @@ test("a pending charge's file is sent only to its own cluster, at any address", 
 
   await other.ballast.repeatCharge(readFileSync(files()[0], "utf8"));
   assert.equal(await other.posted(), "98.00");
+});
+
+test("a file that was written before the first answer gets the cluster's id", async (t) => {
+  warnings(t);
+  const headers = { "Content-Type": "application/problem+json", "Ballast-Cluster": "c1.0" };
+  const { url } = await proxy(t, (x) => x.outgoing.writeHead(401, headers).end('{"code":"unauthenticated","detail":""}'));
+  const chargesDir = newDir(t);
+  const client = new Ballast({ url, chargesDir });
+  assert.ok((await client.charge("ann", "1.00")).pending);
+  await client.close();
+  const origins = readdirSync(chargesDir).map((name) => JSON.parse(readFileSync(join(chargesDir, name), "utf8")).origin);
+  assert.deepEqual(origins, [{ urls: ["cluster:c1", url] }]);
 });

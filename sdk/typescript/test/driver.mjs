@@ -4,8 +4,6 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Ballast, NotDoneError, PendingChargeError, RefusedError, UnknownOutcomeError } from "ballastdb";
 
 const [traced, uncharged, jobs] = [[], [], new Map()];
-const otherUrl = process.env.DRIVER_OTHER_URL;
-const other = otherUrl ? new Ballast({ url: otherUrl, timeoutMs: 1000 * Number(process.argv[2]) }) : undefined;
 const ballast = new Ballast({
   timeoutMs: 1000 * Number(process.argv[2]),
   billLater: process.env.DRIVER_BILL_LATER,
@@ -76,7 +74,6 @@ const calls = {
   },
   charge: async ({ account, amount, id, hold, reference, code, event_time, rounding }) =>
     told(await ballast.charge(account, amount, { id, hold, reference, code, event_time, rounding })),
-  charge_other: async ({ account, amount, id }) => told(await other.charge(account, amount, { id })),
   async retry({ account, amount, id }) {
     await ballast.createCharge(account, amount, { id, retry_refused: true });
   },
@@ -122,7 +119,4 @@ for await (const line of createInterface(process.stdin)) {
     .then((answer) => ({ outcome: "done", ...answer }), failure)
     .then((answer) => console.log(JSON.stringify({ n: call.n, ...answer })));
 }
-if (!process.env.DRIVER_ENDS_UNCLOSED) {
-  await ballast.close();
-  await other?.close();
-}
+if (!process.env.DRIVER_ENDS_UNCLOSED) await ballast.close();
