@@ -1,10 +1,23 @@
 // How requests travel in Node.
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { createSecureServer } from "node:http2";
+import { join } from "node:path";
 import { test } from "node:test";
 import { promisify } from "node:util";
 import { Ballast } from "ballastdb";
-import { deadUrl, serve, until } from "./support.mjs";
+import { deadUrl, newDir, serve, until } from "./support.mjs";
+
+const run = promisify(execFile);
+
+/** Reads the clock in a new process, and returns the time that the server has named. */
+async function readClock(variables, prelude = "") {
+  const program = `${prelude}; new (require(".").Ballast)().getClock().then(({ time }) => console.log(time))`;
+  const { stdout } = await run(process.execPath, ["-e", program], { env: { ...process.env, ...variables }, cwd: new URL("..", import.meta.url) });
+  return stdout.trim();
+}
 
 test("requests bypass Node's own fetch, and share a connection", async (t) => {
   const [agents, sockets] = [new Set(), new Set()];
@@ -39,8 +52,19 @@ test("after a timeout, no try uses the idle connections, which may be silent too
 test("NODE_USE_ENV_PROXY sends requests through the proxy", async (t) => {
   const url = await deadUrl();
   const proxy = await serve(t, (incoming, outgoing) => outgoing.end(JSON.stringify({ time: incoming.url })));
-  const env = { ...process.env, NODE_USE_ENV_PROXY: "1", http_proxy: proxy, no_proxy: "", NO_PROXY: "", BALLAST_URL: url };
-  const program = 'new (require(".").Ballast)().getClock().then(({ time }) => console.log(time))';
-  const { stdout } = await promisify(execFile)(process.execPath, ["-e", program], { env, cwd: new URL("..", import.meta.url) });
-  assert.equal(stdout.trim(), `${url}/v1/clock`);
+  const variables = { NODE_USE_ENV_PROXY: "1", http_proxy: proxy, no_proxy: "", NO_PROXY: "", BALLAST_URL: url };
+  assert.equal(await readClock(variables), `${url}/v1/clock`);
+});
+
+test("a balancer that offers HTTP/2 gets HTTP/1.1, also through a program's own fetch", async (t) => {
+  const [key, cert] = ["key", "cert"].map((name) => join(newDir(t), name));
+  const request = "req -x509 -newkey ed25519 -nodes -subj /CN=balancer -addext subjectAltName=IP:127.0.0.1";
+  await run("openssl", [...request.split(" "), "-keyout", key, "-out", cert]);
+  const answer = ({ httpVersion, headers }, outgoing) => outgoing.end(JSON.stringify({ time: `${httpVersion} ${headers.via}` }));
+  const server = createSecureServer({ key: readFileSync(key), cert: readFileSync(cert), allowHTTP1: true }, answer).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  t.after(() => server.close());
+  const variables = { NODE_EXTRA_CA_CERTS: cert, BALLAST_URL: `https://127.0.0.1:${server.address().port}` };
+  const ownFetch = 'const inner = fetch; fetch = (url, init) => inner(url, { ...init, headers: { ...init.headers, via: "own" } })';
+  assert.deepEqual([await readClock(variables), await readClock(variables, ownFetch)], ["1.1 undefined", "1.1 own"]);
 });
