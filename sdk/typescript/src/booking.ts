@@ -10,7 +10,7 @@ import type { Routes } from "./generated/routes.js";
 import type { AppliedAmount } from "./generated/types.js";
 
 /** Reports whether the ledger cannot count a cost. */
-export function isWrongCost(error: unknown): error is InvalidRequestError {
+export function isWrongCost(error: unknown): error is InvalidRequestError & { field: "amount" } {
   return error instanceof InvalidRequestError && error.field === "amount";
 }
 
