@@ -92,12 +92,21 @@ const exampleItem = `{"path": "/v1/debits", "key": "invoice-17", "body": {"accou
 
 // read makes the operations of the item.
 func (it *item) read(request []byte) error {
+	body, err := it.readEnvelope(request)
+	if err != nil {
+		return err
+	}
+	return it.prepare(body)
+}
+
+// readEnvelope reads what a single request has in its path and its headers, and returns the body.
+func (it *item) readEnvelope(request []byte) ([]byte, error) {
 	if request[0] != '{' {
-		return invalid("", "expected a request such as %s", exampleItem)
+		return nil, invalid("", "expected a request such as %s", exampleItem)
 	}
 	fields, err := validProperties(request, "")
 	if err != nil {
-		return err
+		return nil, err
 	}
 	path, body := "", []byte("{}")
 	for _, field := range fields {
@@ -116,18 +125,18 @@ func (it *item) read(request []byte) error {
 			err = invalid(field.name, "there is no such field; the fields are: path, key, attempt, body")
 		}
 		if err != nil {
-			return err
+			return nil, err
 		}
 	}
 	switch it.route, it.pathValues = changeAt(path); {
 	case it.route == nil:
-		return invalid("path", "%.200q is not the path of a route that submits operations, such as /v1/debits", path)
+		return nil, invalid("path", "%.200q is not the path of a route that submits operations, such as /v1/debits", path)
 	case it.givenKey == "":
-		return invalid("key", "it is missing: each request of a batch needs an idempotency key of its own")
+		return nil, invalid("key", "it is missing: each request of a batch needs an idempotency key of its own")
 	case int64(len(body)) > it.route.maxBody:
-		return tooLarge(it.route.maxBody)
+		return nil, tooLarge(it.route.maxBody)
 	}
-	return it.prepare(body)
+	return body, nil
 }
 
 // headerText reads a field that a single request has among its headers. It follows their rules, so
