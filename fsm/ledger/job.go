@@ -140,9 +140,19 @@ func (s *State) isSameJob(op *format.Operation, e *format.Entry) bool {
 	if op.Kind == format.KindCapture && !e.ChargesHold() { // a capture names no account to compare
 		return false
 	}
+	if s.follows(capturesBelongToTheirHold) && len(op.Hold) == 0 && isOtherCapture(e) {
+		return false
+	}
 	otherHold := len(op.Hold) > 0 && e.Hold != nil && !format.SameOperationID(op.Hold, e.Hold)
 	hasPayee := s.storedAccount(e.CreditSlot).flags&flagSystem == 0
 	return s.matchesAccounts(op, e) && !otherHold && !hasPayee && !e.InParts
+}
+
+// isOtherCapture reports whether an entry is a capture whose id is not derived from its hold's.
+// Its caller has chosen that id, so it is no step of the job that the id seems to name.
+func isOtherCapture(e *format.Entry) bool {
+	_, suffix := opid.CutStep(string(e.OperationID))
+	return e.Kind == format.EntryHoldCaptured && !e.BeginsCharge() && string(e.OperationID) != opid.OfCharge(string(e.Hold), suffix)
 }
 
 // repeats reports whether an operation gets the answer of the entry that has charged its job.
@@ -154,7 +164,7 @@ func repeats(op *format.Operation, e *format.Entry) bool {
 	case op.Kind != format.KindCharge:
 		return stepRepeatsCharge(op, e)
 	case e.BeginsCharge():
-		return op.Amount == costOf(e) && !isPart(op.ID) && !isPart(e.OperationID)
+		return op.Amount == costOf(e) && !opid.IsPart(op.ID) && !opid.IsPart(e.OperationID)
 	}
 	return chargeRepeatsStep(op, e)
 }
@@ -167,7 +177,7 @@ func stepRepeatsCharge(step *format.Operation, charge *format.Entry) bool {
 		return false
 	case charge.More().Uncharged != 0: // the sender of a step takes every success for the whole amount
 		return false
-	case !sameID && isPart(step.ID): // a part asks for less than the cost
+	case !sameID && opid.IsPart(step.ID): // a part asks for less than the cost
 		return step.Amount < booked(charge)
 	}
 	return step.Amount == booked(charge)
@@ -185,15 +195,10 @@ func chargeRepeatsStep(charge *format.Operation, step *format.Entry) bool {
 			return false
 		}
 	}
-	if isPart(step.OperationID) { // a part books less than the cost
+	if opid.IsPart(step.OperationID) { // a part books less than the cost
 		return charge.Amount > booked(step)
 	}
 	return charge.Amount >= booked(step)
-}
-
-func isPart(id []byte) bool {
-	_, suffix := opid.CutStep(string(id))
-	return strings.HasPrefix(suffix, "/part")
 }
 
 // booked returns what a capture or a debit has moved, with its excess.

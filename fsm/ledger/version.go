@@ -213,6 +213,9 @@ const (
 	forgivenCreditIsNotOwed    rule = Version13 // see unrefunded
 )
 
+// capturesBelongToTheirHold: see isOtherCapture.
+const capturesBelongToTheirHold rule = Version14
+
 // follows reports whether a rule is in force.
 func (s *State) follows(r rule) bool { return s.meta.version >= uint32(r) }
 

@@ -73,6 +73,12 @@ func CutStep(id string) (job, suffix string) {
 	return id, ""
 }
 
+// IsPart reports whether an id ends like a try for a part of a charge: /part1 to /part3.
+func IsPart(id []byte) bool {
+	_, suffix := CutStep(string(id[max(0, len(id)-len("/part1")):]))
+	return strings.HasPrefix(suffix, "/part")
+}
+
 // IsLate reports whether an id ends like those of LateCharges.
 func IsLate(id []byte) bool {
 	_, suffix := CutStep(string(id[max(0, len(id)-len("/part1")):]))

@@ -65,6 +65,8 @@ type admission struct {
 	hasRoom [gate.NewAccounts + 1]bool
 	// tookEffect reports whether an id is known to have taken effect.
 	tookEffect func(id []byte) bool
+	// isInHistory does the same, but fails if history cannot be searched.
+	isInHistory func(id []byte) (bool, *outcome.Failure)
 	// store has the precautions of a restore. nil: there are none.
 	store Store
 }
@@ -106,6 +108,9 @@ func encodeRequest(operations []*ballastv1.Operation, a *admission) ([]byte, *ou
 			return nil, failure
 		}
 		if failure := a.guard(operations, i, op); failure != nil {
+			return nil, failure
+		}
+		if failure := a.checkPartID(i, p, op); failure != nil {
 			return nil, failure
 		}
 		if failure := a.noRoom(op); failure != nil {

@@ -241,6 +241,13 @@ func (m *Service) admission(ctx context.Context) *admission {
 		groupCharges: func(id string, sequence uint64) ([]*format.Entry, *outcome.Failure) {
 			return m.groupCharges(ctx, id, sequence)
 		},
+		isInHistory: func(id []byte) (bool, *outcome.Failure) {
+			_, found, err := m.cfg.Store.Requested(ctx, id)
+			if err != nil {
+				return false, notSearched(ctx, err)
+			}
+			return found, nil
+		},
 		hasZone:      m.hasZone,
 		resolveCodes: func(operations []*ballastv1.Operation) *outcome.Failure { return m.resolveCodes(ctx, operations) },
 		noGrowth:     m.cfg.Gate.PassGrowth,

@@ -46,11 +46,12 @@ func TestRefundsByID(t *testing.T) {
 	e.says("refund parts", "give the id of one capture")
 	e.says("refund part 0", "positive")
 
-	// A library books a charge after its hold has expired, or only in part.
+	// A library books a charge after its hold has expired.
 	e.command("clock", "advance", "30d")
-	do("debit ann 7 --overrun --id open/late", "debit ann 6 --overrun --id job/part1")
+	do("debit ann 7 --overrun --id open/late")
+	e.says("debit ann 6 --overrun --id job/part1", "cannot end in /part1")
 	refunds("ride-end 12 --id back", "12.00")
-	for line, amount := range map[string]string{"old": "8.00", "open": "7.00", "job": "6.00", "part": "2.00"} {
+	for line, amount := range map[string]string{"old": "8.00", "open": "7.00", "part": "2.00"} {
 		refunds(line, amount)
 	}
 	e.says("balance ann", "999.00")

@@ -176,8 +176,8 @@ var stories = []story{
 		name: "a repeat finds what the first run has booked", posted: "0.20", uncharged: "0.80",
 		before: func(p *play) {
 			repeat := func(job, suffix string, booked int64, reference, outcome string) {
-				id := client.ID(p.id(job + suffix))
-				p.operate(p.shop.operator.Debit(p.t.Context(), p.account, booked, id, client.WithOverrun(), client.WithReference(reference)))
+				asStored := func(op *ballastv1.Operation) { op.Id, op.Restored = p.id(job+suffix), true } // a new part is refused
+				p.operate(p.shop.operator.Debit(p.t.Context(), p.account, booked, asStored, client.WithOverrun(), client.WithReference(reference)))
 				p.equal(job+" has an error", p.charge(job, "0.30", outcome).Error != "", outcome != done)
 			}
 			repeat("partial", "/part2", 10, "", "0.20 uncharged")
