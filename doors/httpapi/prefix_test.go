@@ -29,14 +29,17 @@ type tenants struct {
 	*site
 	north, south *client.Client
 	southToken   client.Token
+	operator     *client.Client
 }
 
-func openTenants(t *testing.T) tenants {
+func openTenants(t *testing.T) tenants { return openTenantsAt(t, 0) }
+
+func openTenantsAt(t *testing.T, version uint32) tenants {
 	host := testmember.Host()
-	member := testmember.StartWithTLS(t, 0, host, map[string]string{"http_address": testaddr.Of(host, 7431)})
+	member := testmember.StartWithTLS(t, version, host, map[string]string{"http_address": testaddr.Of(host, 7431)})
 	own := &http.Client{Transport: &http.Transport{TLSClientConfig: member.Trust}}
 	t.Cleanup(own.CloseIdleConnections)
-	all := tenants{site: &site{t: t, host: host, url: "https://" + testaddr.Of(host, 7431), own: own}}
+	all := tenants{site: &site{t: t, host: host, url: "https://" + testaddr.Of(host, 7431), own: own}, operator: member.Operator}
 	operator := member.Operator.Operator()
 	for name, tenant := range map[string]**client.Client{"north": &all.north, "south": &all.south} {
 		_, err := member.Operator.CreateLedger(t.Context(), name, "USD", 2)

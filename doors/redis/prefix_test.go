@@ -39,6 +39,7 @@ func TestATokensPrefixHoldsAtThePort(t *testing.T) {
 		{"SET balance:acme/ann 900 NX", "OK"},
 		{"GET balance:other/ann", denied},
 		{"BALLAST.DEBIT balance:acme/ann 1 other/call", denied},
+		{"BALLAST.DEBIT balance:acme/ann 1 2ed6657d-e927-568b-95e1-2665a8aea6a0", denied},
 		{"BALLAST.DEBIT balance:acme/ann 1 acme/call", "899"},
 		{"BALLAST.OUTCOME other/call", denied},
 		{"BALLAST.HOLD balance:acme/ann 10 acme/job", "889"},

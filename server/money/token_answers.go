@@ -157,15 +157,20 @@ func mayBeForeign(r *ballastv1.Refusal) bool {
 
 // ownsOutcome reports whether the outcome of an operation is known to be of the caller's ledgers.
 func (c *ledgerCheck) ownsOutcome(a *ballastv1.GetOperationResponse) bool {
-	r := a.GetResult()
-	switch {
-	case a.GetEntry() != nil:
+	if a.GetEntry() != nil {
 		return slices.Contains(c.ledgers, a.GetEntry().GetLedger())
+	}
+	return c.ownsResult(c.askedID, a.GetResult())
+}
+
+// ownsResult does the same for the result that the state remembers under an id.
+func (c *ledgerCheck) ownsResult(id string, r *ballastv1.Result) bool {
+	switch {
 	case r.GetSequence() != 0:
 		return c.owns(opinfo.Name{Field: opinfo.Entry, Sequence: r.GetSequence()})
 	case opinfo.RefusedWithGroup(r):
 		c.store.ReadIndexed(func(s *ledger.State, _ uint64) {
-			cause := s.CauseOf([]byte(c.askedID))
+			cause := s.CauseOf([]byte(id))
 			r = rememberedResult(s, &cause)
 		})
 	}

@@ -16,7 +16,7 @@ import (
 )
 
 // All ledgers share one space of ids, and one of accounts. A token's prefix gives its tenant a part
-// of both. These checks read no state, so a denial does not show whether an id is in use.
+// of both. A denial is the same whether another tenant uses the id or not.
 
 func (c *ledgerCheck) lacksPrefix(what, id string) error {
 	return outcome.NotDone(codes.PermissionDenied, fmt.Sprintf("%s %q lacks this token's prefix: write %q",
@@ -25,8 +25,14 @@ func (c *ledgerCheck) lacksPrefix(what, id string) error {
 
 // operationID returns an error unless the caller may use up an id, or ask for its outcome.
 func (c *ledgerCheck) operationID(id string) error {
+	if c.prefix == "" {
+		return nil
+	}
+	if err := c.checkNameBased(id); err != nil {
+		return err
+	}
 	switch {
-	case c.prefix == "", opid.IsWithin(c.prefix, id):
+	case opid.IsWithin(c.prefix, id):
 		return nil
 	case c.op != nil && c.isDerivedID(id):
 		c.derivedIDs = append(c.derivedIDs, id)
@@ -109,5 +115,5 @@ func isSimpleWithin(op *format.Operation, prefix []byte) bool {
 		_, isUUID := format.ParseAnyUUID(id)
 		return isUUID && !format.MayBeDerivedID(id)
 	}
-	return isWithin(op.ID) && isWithin(op.Debit) && isWithin(op.Credit)
+	return isWithin(op.ID) && !opid.IsNameBased(op.ID) && isWithin(op.Debit) && isWithin(op.Credit)
 }
