@@ -67,31 +67,53 @@ func (c *call) batch() (any, error) {
 	return answers, nil
 }
 
-// readBatch returns the requests of a batch. They are valid JSON.
-func readBatch(body []byte) (requests [][]byte, err error) {
-	all, err := properties(body, "")
-	if err != nil {
+// readBatch returns the properties of each request of a batch, or nil for one that is no object.
+func readBatch(body []byte) (requests [][]rawProperty, err error) {
+	fields, isList := 0, false
+	err = decodeObject(body, "", func(d *decoder) {
+		d.each(func() {
+			name, _ := unquote(d.value())
+			fields++
+			if isList = name == "requests" && d.tokens.PeekKind() == '['; isList {
+				requests = readRequests(d)
+			} else {
+				d.value()
+			}
+		})
+	})
+	switch {
+	case err != nil:
 		return nil, err
-	}
-	if len(all) != 1 || all[0].name != "requests" || all[0].value[0] != '[' {
+	case fields != 1 || !isList:
 		return nil, invalid("requests", `expected {"requests": [%s, ...]}`, exampleItem)
-	}
-	for request, rest := nextValue(all[0].value[1:]); request != nil; request, rest = nextValue(rest) {
-		if len(requests) == maxBatch {
-			return nil, invalid("requests", "there are more than %d: send several batches", maxBatch)
-		}
-		requests = append(requests, request)
-	}
-	if len(requests) == 0 {
+	case len(requests) > maxBatch:
+		return nil, invalid("requests", "there are more than %d: send several batches", maxBatch)
+	case len(requests) == 0:
 		return nil, invalid("requests", "the list is empty")
 	}
 	return requests, nil
 }
 
+// readRequests reads the list of a batch. It keeps at most one request more than maxBatch.
+func readRequests(d *decoder) (requests [][]rawProperty) {
+	d.each(func() {
+		switch {
+		case len(requests) > maxBatch:
+			d.value()
+		case d.tokens.PeekKind() == '{':
+			requests = append(requests, d.properties())
+		default:
+			d.value()
+			requests = append(requests, nil)
+		}
+	})
+	return requests
+}
+
 const exampleItem = `{"path": "/v1/debits", "key": "invoice-17", "body": {"account": "alice", "amount": "5.00"}}`
 
 // read makes the operations of the item.
-func (it *item) read(request []byte) error {
+func (it *item) read(request []rawProperty) error {
 	body, err := it.readEnvelope(request)
 	if err != nil {
 		return err
@@ -100,16 +122,16 @@ func (it *item) read(request []byte) error {
 }
 
 // readEnvelope reads what a single request has in its path and its headers, and returns the body.
-func (it *item) readEnvelope(request []byte) ([]byte, error) {
-	if request[0] != '{' {
+func (it *item) readEnvelope(request []rawProperty) ([]byte, error) {
+	if request == nil {
 		return nil, invalid("", "expected a request such as %s", exampleItem)
 	}
-	fields, err := validProperties(request, "")
+	err := checkNames(request, "")
 	if err != nil {
 		return nil, err
 	}
 	path, body := "", []byte("{}")
-	for _, field := range fields {
+	for _, field := range request {
 		switch value := field.value; field.name {
 		case "path":
 			path, err = headerText(field.name, value)
@@ -145,6 +167,9 @@ func headerText(name string, value []byte) (string, error) {
 	text, isText := unquote(value)
 	if !isText && string(value) != "null" {
 		return "", invalid(name, "expected a text, found %.40s", value)
+	}
+	if isText && hasHalfCharacter(value) {
+		return "", halfCharacter(name)
 	}
 	if strings.ContainsFunc(text, func(c rune) bool { return c < ' ' && c != '\t' || c == 0x7f }) {
 		return "", invalid(name, "it has a control character")

@@ -124,6 +124,11 @@ func (c *call) readQuery(r *reader, into ...target) error {
 			}
 			continue
 		}
+		if fd != nil && !isFreeText(fd) {
+			if err := checkUTF8(name, texts...); err != nil {
+				return err
+			}
+		}
 		var given any = texts[0]
 		if fd != nil && fd.IsList() {
 			given = texts
@@ -155,11 +160,10 @@ func fieldNamed(name string, in []target) protoreflect.FieldDescriptor {
 
 // text sets a field from a text in the URL.
 func (r *reader) text(m protoreflect.Message, fd protoreflect.FieldDescriptor, text string) error {
-	value, err := json.Marshal(text)
-	if err != nil || !utf8.ValidString(text) {
-		return invalid(string(fd.Name()), "it is not UTF-8")
+	if err := checkUTF8(string(fd.Name()), text); err != nil {
+		return err
 	}
-	return r.field(m, fd, value, string(fd.Name()))
+	return r.field(m, fd, appendText(nil, text), string(fd.Name()))
 }
 
 // pass makes the route's call and returns its answer.

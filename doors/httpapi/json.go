@@ -1,104 +1,15 @@
 package httpapi
 
 import (
-	"bytes"
 	"encoding/json"
 	"io"
-	"slices"
 	"strconv"
 
 	"github.com/ballastdb/ballast/client/amount"
 )
 
-// Reading and writing JSON is most of what a change costs here. encoding/json checks the syntax and
-// handles every escape. This file only finds where values end, and copies plain text.
-
-// rawProperty is a property of a request, with its value as it was sent.
-type rawProperty struct {
-	name  string
-	value json.RawMessage
-}
-
-// properties splits a JSON object into its properties. A repeated name is an error, because
-// programs disagree on which one counts.
-func properties(data []byte, path string) ([]rawProperty, error) {
-	data = bytes.Trim(data, jsonSpace)
-	if !bytes.HasPrefix(data, []byte("{")) {
-		return nil, invalid(path, "expected a JSON object such as {\"account\": \"alice\", \"amount\": \"5.00\"}")
-	}
-	if !json.Valid(data) {
-		if err := json.NewDecoder(bytes.NewReader(data)).Decode(new(json.RawMessage)); err != nil {
-			return nil, invalid(path, "not JSON: %v", err)
-		}
-		return nil, invalid(path, "there is extra text after the JSON object")
-	}
-	return validProperties(data, path)
-}
-
-// validProperties is properties for an object that is known to be valid JSON.
-func validProperties(data []byte, path string) ([]rawProperty, error) {
-	const most = 100 // more than any request has, and few enough to compare each with each
-	all := make([]rawProperty, 0, 4)
-	for quoted, rest := nextValue(data[1:]); quoted != nil; quoted, rest = nextValue(rest) {
-		name, _ := unquote(quoted)
-		if slices.ContainsFunc(all, func(p rawProperty) bool { return p.name == name }) {
-			return nil, invalid(join(path, name), "it is given twice")
-		}
-		if len(all) == most {
-			return nil, invalid(path, "it has more than %d fields", most)
-		}
-		var value json.RawMessage
-		value, rest = nextValue(rest)
-		all = append(all, rawProperty{name, value})
-	}
-	return all, nil
-}
-
-const jsonSpace = " \t\r\n"
-
-// nextValue returns the next name or value inside a valid JSON object or list, and what follows it.
-// At the end of the object or list it returns nil.
-func nextValue(data []byte) (value, rest []byte) {
-	data = bytes.TrimLeft(data, ",:"+jsonSpace)
-	switch data[0] {
-	case '}', ']':
-		return nil, nil
-	case '"', '{', '[':
-	default:
-		end := bytes.IndexAny(data, ",}]"+jsonSpace)
-		return data[:end], data[end:]
-	}
-	for i, depth := 0, 0; ; i++ {
-		switch data[i] {
-		case '"':
-			for i++; data[i] != '"'; i++ {
-				if data[i] == '\\' {
-					i++
-				}
-			}
-		case '{', '[':
-			depth++
-		case '}', ']':
-			depth--
-		}
-		if depth == 0 {
-			return data[:i+1], data[i+1:]
-		}
-	}
-}
-
-// unquote returns the text that a valid JSON value stands for, if it is a text.
-func unquote(value []byte) (text string, isText bool) {
-	switch {
-	case value[0] != '"':
-		return "", false
-	case !slices.Contains(value, '\\'):
-		return string(value[1 : len(value)-1]), true
-	}
-	var unescaped string
-	err := json.Unmarshal(value, &unescaped)
-	return unescaped, err == nil
-}
+// Writing JSON is much of what a change costs here. So this file copies plain text, and leaves only
+// escapes to encoding/json.
 
 // writeJSON writes an answer as one line.
 func writeJSON(w io.Writer, value any) { (&encoder{out: w}).line(value) }

@@ -11,6 +11,7 @@ import (
 func FuzzJSON(f *testing.F) {
 	for _, seed := range []string{
 		`{}`, ` { "a" : 1 , "b":[{"c":"]}\"\\"}, null],"\u00e4":"<\n>" ,"d":-1.5e3} `, `{"a":1,"\u0061":2}`, `{"a":true}x`, `{"a"`, `null`,
+		`{"a":"\ud83d","b":"\ud83d\ude00\ude00x","c":"\ud83d\u0041"}`, `{"a":1,}`, `{"a":1]`, `{"a"}`, `{1:2}`, `{"a":1}}`,
 	} {
 		f.Add([]byte(seed))
 	}
@@ -34,7 +35,28 @@ func FuzzJSON(f *testing.F) {
 				if !bytes.Equal(p.value, want[p.name]) {
 					t.Errorf("%s is %s, want %s", p.name, p.value, want[p.name])
 				}
+				var wantText string
+				if text, isText := unquote(p.value); isText && (json.Unmarshal(p.value, &wantText) != nil || text != wantText) {
+					t.Errorf("%s is read as %q, want %q", p.value, text, wantText)
+				}
 			}
+		}
+	})
+}
+
+// A batch is accepted only if it is JSON, and has as many requests as encoding/json finds.
+func FuzzBatch(f *testing.F) {
+	for _, seed := range []string{
+		`{"requests":[{"key":"a","key":"b"},1,[{}],{}]}`, `{"requests":[{}}}`, `{"requests":[{},]}`, `{"requests":[{"a"`,
+		`{"requests":[{}],"requests":[{}]}`, `{"requests":{}}`, `{"requests":[{}]}x`, `{"requests"}`,
+	} {
+		f.Add([]byte(seed))
+	}
+	f.Fuzz(func(t *testing.T, data []byte) {
+		got, err := readBatch(data)
+		var want map[string][]json.RawMessage
+		if err == nil && (json.Unmarshal(data, &want) != nil || len(want) != 1 || len(want["requests"]) != len(got)) {
+			t.Errorf("got %d requests, want %s", len(got), want)
 		}
 	})
 }

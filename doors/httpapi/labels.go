@@ -21,7 +21,7 @@ func readLabels(into protoreflect.Map, value json.RawMessage, path string) error
 	if value[0] != '{' {
 		return invalid(path, `expected an object such as {"plan": "pro"}`)
 	}
-	given, err := validProperties(value, path)
+	given, err := properties(value, path)
 	if err != nil {
 		return err
 	}

@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
@@ -251,9 +250,11 @@ func (r *reader) field(m protoreflect.Message, fd protoreflect.FieldDescriptor, 
 		r.amounts = append(r.amounts, waiting{m, fd, path, text})
 		return nil
 	}
-	if code, isText := unquote(value); isText && fd.Name() == "currency" && limits.IsCurrency(strings.ToUpper(code)) {
-		m.Set(fd, protoreflect.ValueOfString(strings.ToUpper(code))) // its amount has that currency's decimals
-		return nil
+	if fd.Name() == "currency" {
+		if code, _ := unquote(value); limits.IsCurrency(strings.ToUpper(code)) {
+			m.Set(fd, protoreflect.ValueOfString(strings.ToUpper(code))) // its amount has that currency's decimals
+			return nil
+		}
 	}
 	if fd == codeField {
 		return readCode(m, value, path)
@@ -262,7 +263,8 @@ func (r *reader) field(m protoreflect.Message, fd protoreflect.FieldDescriptor, 
 	if err != nil {
 		return err
 	}
-	if text, _ := unquote(value); isLong(fd, path) {
+	if isLong(fd, path) {
+		text, _ := unquote(value)
 		if err := quantity.CheckNotMonths(text); err != nil {
 			r.unclear = invalid(path, "%v", err)
 		}
@@ -301,8 +303,11 @@ func scalar(fd protoreflect.FieldDescriptor, value json.RawMessage, path string)
 	}
 	switch fd.Kind() {
 	case protoreflect.StringKind:
-		if !quoted || !utf8.ValidString(text) {
+		if !quoted {
 			return v, invalid(path, "expected a text, found %.40s", value)
+		}
+		if hasHalfCharacter(value) && !isFreeText(fd) {
+			return v, halfCharacter(path)
 		}
 		return protoreflect.ValueOfString(text), nil
 	case protoreflect.BoolKind:
