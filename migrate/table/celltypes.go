@@ -8,6 +8,7 @@ import (
 	"io"
 	"io/fs"
 	"path"
+	"strconv"
 	"strings"
 
 	"github.com/xuri/excelize/v2"
@@ -23,6 +24,7 @@ const (
 	dateCell         cellType = 'd' // a number that is shown as a date
 	errorCell        cellType = 'e' // such as #N/A
 	uncalculatedCell cellType = 'f' // a formula without a result
+	brokenTextCell   cellType = 'b' // see surrogates.go
 )
 
 // cellTypes reads the types of a sheet's cells, row by row. Excelize tells them only after it has
@@ -34,6 +36,7 @@ type cellTypes struct {
 	// cannot calculate set this, and store 0 as the result of each formula.
 	recalculate bool
 	isDate      func(style string) bool
+	brokenTexts map[int]bool // by the number of a shared text
 
 	ahead sheetRow // the first stored row that was not returned yet
 	ended bool
@@ -51,6 +54,7 @@ type sheetCell struct {
 	Style   string    `xml:"s,attr"`
 	Formula *struct{} `xml:"f"`
 	Value   *string   `xml:"v"`
+	Inline  richText  `xml:"is"`
 }
 
 // openCellTypes finds a sheet in the archive of a workbook.
@@ -81,11 +85,15 @@ func openCellTypes(archive *zip.Reader, sheet string) (*cellTypes, error) {
 	if err != nil {
 		return nil, err
 	}
+	broken, err := brokenSharedTexts(archive, bookPath)
+	if err != nil {
+		return nil, err
+	}
 	part, err := openPart(archive, sheetPath)
 	if err != nil {
 		return nil, err
 	}
-	return &cellTypes{Closer: part, decoder: newXMLDecoder(part), recalculate: book.Calculation.OnLoad}, nil
+	return &cellTypes{Closer: part, decoder: newXMLDecoder(part), recalculate: book.Calculation.OnLoad, brokenTexts: broken}, nil
 }
 
 // relatedPart returns the path of the first wanted part that the part at from refers to. An empty
@@ -201,8 +209,21 @@ func (c *cellTypes) typeOf(cell sheetCell) cellType {
 		return dateCell
 	case cell.Type == "" || cell.Type == "n":
 		return numberCell
+	case c.hasBrokenText(cell):
+		return brokenTextCell
 	}
 	return textCell
+}
+
+func (c *cellTypes) hasBrokenText(cell sheetCell) bool {
+	switch {
+	case cell.Value == nil:
+		return cell.Inline.isBroken()
+	case cell.Type == "s":
+		number, err := strconv.Atoi(strings.TrimSpace(*cell.Value))
+		return err == nil && c.brokenTexts[number]
+	}
+	return lostCharacter.MatchString(*cell.Value)
 }
 
 // hasResult reports whether the value of a formula was calculated.

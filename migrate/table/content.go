@@ -1,6 +1,7 @@
 package table
 
 import (
+	"bufio"
 	"bytes"
 	"compress/gzip"
 	"crypto/sha256"
@@ -34,6 +35,7 @@ type content struct {
 	sum        [sha256.Size]byte // of the raw input
 	compressed bool
 	charset    charset
+	isUTF16    bool // by its byte order mark
 	// These describe the decoded text.
 	sample   string // the beginning
 	length   int64
@@ -74,7 +76,13 @@ func scanContent(in io.Reader, charset charset) (*content, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := io.Copy(c, charset.decode(text)); errors.Is(err, errNullBytes) {
+	buffered := bufio.NewReader(text)
+	mark, err := buffered.Peek(2)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return nil, gzipError(err, c.compressed)
+	}
+	c.isUTF16 = string(mark) == "\xFF\xFE" || string(mark) == "\xFE\xFF"
+	if _, err := io.Copy(c, charset.decode(buffered)); errors.Is(err, errNullBytes) {
 		return nil, err
 	} else if err != nil {
 		return nil, gzipError(err, c.compressed)

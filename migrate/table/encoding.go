@@ -131,12 +131,22 @@ func rereading(written, read encoding.Encoding) func(string) string {
 	}
 }
 
-// CheckLetters returns an error if one of these cells has bytes that the named encoding lacks. They
-// all become the same character, so two names could become one. A negative column is ignored.
+// CheckLetters returns an error if one of these cells has bytes that the named encoding lacks, or
+// broken Unicode. Such characters are replaced or dropped, so two names could become one. A
+// negative column is ignored.
 func (t *Table) CheckLetters(row Row, columns ...int) error {
 	for _, column := range columns {
-		if t.IsConverted() && column >= 0 && column < len(row.Cells) && strings.ContainsRune(row.Cells[column], utf8.RuneError) {
-			return fmt.Errorf("%.80q has a letter that %s lacks: give another --encoding", row.Cells[column], t.content.charset.name)
+		if column < 0 || column >= len(row.Cells) {
+			continue
+		}
+		text := row.Cells[column]
+		isDropped := slices.ContainsFunc(row.typed, func(c typedCell) bool { return c.column == column && c.kind == brokenTextCell })
+		switch {
+		case t.IsConverted() && strings.ContainsRune(text, utf8.RuneError):
+			return fmt.Errorf("%.80q has a letter that %s lacks: give another --encoding", text, t.content.charset.name)
+		case isDropped, t.content.isUTF16 && strings.ContainsRune(text, utf8.RuneError):
+			return fmt.Errorf("%.80q has a character that cannot be read, such as half of an emoji: correct it, "+
+				"or save the file as CSV UTF-8", text)
 		}
 	}
 	return nil
