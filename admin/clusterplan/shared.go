@@ -69,8 +69,8 @@ func copied(line string) string {
 }
 
 func isCopied(line string) bool {
-	mark := strings.LastIndex(line, copiedMark)
-	return mark >= 0 && strings.TrimSpace(line) == copied(line[:mark])
+	setting, _, hasMark := strings.CutLast(line, copiedMark)
+	return hasMark && strings.TrimSpace(line) == copied(setting)
 }
 
 // readConfiguration reads a file of the plan without its copied lines. If the file is missing, it

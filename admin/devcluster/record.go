@@ -1,8 +1,8 @@
 package devcluster
 
 import (
-	"bytes"
 	"encoding/json"
+	jsonv2 "encoding/json/v2"
 	"errors"
 	"fmt"
 	"io"
@@ -78,9 +78,7 @@ func decodeRecord(data []byte) (*record, error) {
 		return nil, fmt.Errorf("is longer than %d bytes", maxRecordLen)
 	}
 	var r record
-	decoder := json.NewDecoder(bytes.NewReader(data))
-	decoder.DisallowUnknownFields()
-	if err := decoder.Decode(&r); err != nil {
+	if err := jsonv2.Unmarshal(data, &r, jsonv2.RejectUnknownMembers(true)); err != nil {
 		return nil, fmt.Errorf("the file is not the JSON that ballast dev writes: %w", err)
 	}
 	switch {

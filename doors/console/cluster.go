@@ -130,7 +130,7 @@ func why(err error) string {
 	case errors.As(err, &said):
 		text := grpctext.Plain(said.Message)
 		if strings.HasPrefix(text, "cannot connect: ") { // the system's own reason comes last
-			text = text[strings.LastIndex(text, ": ")+2:]
+			_, text, _ = strings.CutLast(text, ": ")
 		}
 		return text
 	}

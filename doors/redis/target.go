@@ -78,7 +78,7 @@ func noRule(key string) error {
 
 // cutID separates the id and the options of a change from a key.
 func cutID(key string) (name string, to target, err error) {
-	name, id, named := cutLast(key, idSeparator)
+	name, id, named := strings.CutLast(key, idSeparator)
 	if !named {
 		name, id, named = strings.Cut(key, overrunOption+"&id=")
 		to.overrun = named
@@ -87,7 +87,7 @@ func cutID(key string) (name string, to target, err error) {
 		name, to.overrun = strings.CutSuffix(key, overrunOption)
 		return name, to, nil
 	}
-	if rest, n, has := cutLast(id, attemptSeparator); has {
+	if rest, n, has := strings.CutLast(id, attemptSeparator); has {
 		id = rest
 		if to.attempt, err = attempt(n); err != nil {
 			return name, to, err
@@ -97,13 +97,6 @@ func cutID(key string) (name string, to target, err error) {
 		return name, to, refuse("The key %.80q has an empty id", key)
 	}
 	return name, to, nil
-}
-
-func cutLast(s, separator string) (before, after string, found bool) {
-	if i := strings.LastIndex(s, separator); i >= 0 {
-		return s[:i], s[i+len(separator):], true
-	}
-	return s, "", false
 }
 
 func attempt(text string) (uint32, error) {

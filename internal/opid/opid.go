@@ -18,12 +18,12 @@ func InGroup(key string, place int) string { return key + "/" + strconv.Itoa(pla
 
 // CutPlace is the inverse of InGroup. It returns false if InGroup does not make such an id.
 func CutPlace(id string) (key string, place int, ok bool) {
-	at := strings.LastIndexByte(id, '/')
-	n, err := strconv.Atoi(id[at+1:])
-	if at < 1 || err != nil || n < 1 || n > limits.Group || InGroup(id[:at], n-1) != id {
+	key, number, _ := strings.CutLast(id, "/")
+	n, err := strconv.Atoi(number)
+	if key == "" || err != nil || n < 1 || n > limits.Group || InGroup(key, n-1) != id {
 		return "", 0, false
 	}
-	return id[:at], n - 1, true
+	return key, n - 1, true
 }
 
 // EndOfHold returns the id of a Redis script's capture or void that has none of its own. It is a

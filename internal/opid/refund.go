@@ -15,11 +15,11 @@ func OfRefund(id string, sequence uint64) string {
 // EntryInRefundID returns the number in an id that ends like those of OfRefund. After a restore,
 // the reversed entry may have another number.
 func EntryInRefundID(id string) (sequence uint64, ok bool) {
-	at := strings.LastIndex(id, refundStep)
-	if at < 0 {
+	_, number, found := strings.CutLast(id, refundStep)
+	if !found {
 		return 0, false
 	}
-	sequence, err := strconv.ParseUint(id[at+len(refundStep):], 10, 64)
+	sequence, err := strconv.ParseUint(number, 10, 64)
 	return sequence, err == nil
 }
 

@@ -64,13 +64,12 @@ func TestAFatalPanicPassesThroughAGroup(t *testing.T) {
 
 func TestAnAnswerThatHasBegunIsBrokenOff(t *testing.T) {
 	r := panics.NewRecorder(hclog.NewNullLogger(), nil)
-	server := httptest.NewServer(r.Handler("a request", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	server := httptest.NewTestServer(t, r.Handler("a request", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/csv")
 		_, _ = w.Write(make([]byte, 1<<16))
 		_ = leakValue()
 	}), http.NotFound))
-	defer server.Close()
-	request, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, server.URL, nil)
+	request, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://example.com", nil)
 	answer, err := server.Client().Do(request)
 	if err != nil {
 		t.Fatal(err)

@@ -74,15 +74,14 @@ func IsShared(text string) bool {
 
 // WithoutAsset removes the asset's own name from the end of an amount, as in "5 credits".
 func WithoutAsset(text, asset string) string {
-	space := strings.LastIndexByte(text, ' ')
-	name := text[space+1:]
-	if space < 0 || strings.ContainsFunc(name, digit) || Currency(name) != "" || ReadMark(name) != Unmarked {
+	number, name, found := strings.CutLast(text, " ")
+	if !found || strings.ContainsFunc(name, digit) || Currency(name) != "" || ReadMark(name) != Unmarked {
 		return text
 	}
 	if singular(name) != singular(asset) {
 		return text
 	}
-	return text[:space]
+	return number
 }
 
 func isSignOf(sign, code string) bool {

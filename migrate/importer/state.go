@@ -1,10 +1,10 @@
 package importer
 
 import (
-	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	jsonv2 "encoding/json/v2"
 	"errors"
 	"fmt"
 	"io"
@@ -77,13 +77,8 @@ func decodeState(data []byte) (stateFile, error) {
 		return stateFile{}, fmt.Errorf("is longer than %d bytes", maxStateLen)
 	}
 	var s stateFile
-	decoder := json.NewDecoder(bytes.NewReader(data))
-	decoder.DisallowUnknownFields()
-	if err := decoder.Decode(&s); err != nil {
+	if err := jsonv2.Unmarshal(data, &s, jsonv2.RejectUnknownMembers(true)); err != nil {
 		return stateFile{}, fmt.Errorf("is not the JSON that an import writes: %w", err)
-	}
-	if decoder.More() {
-		return stateFile{}, errors.New("has extra text after its JSON")
 	}
 	switch {
 	case s.Format != stateFormat:

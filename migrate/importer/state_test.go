@@ -32,13 +32,13 @@ func TestStateGolden(t *testing.T) {
 
 func TestStateRefused(t *testing.T) {
 	for want, data := range map[string]string{
-		"not the JSON":               goldenState[:50],
-		"extra text":                 goldenState + goldenState,
-		"expected version 1":         strings.Replace(goldenState, `"version":1`, `"version":2`, 1),
-		"expected format":            strings.Replace(goldenState, "import state", "rows", 1),
-		"is not a time":              strings.Replace(goldenState, "1700000000123456789", "0", 1),
-		"longer than":                goldenState + strings.Repeat(" ", maxStateLen),
-		`unknown field "surprising"`: strings.Replace(goldenState, "{", `{"surprising":1,`, 1),
+		"not the JSON":          goldenState[:50],
+		"after top-level value": goldenState + goldenState,
+		"expected version 1":    strings.Replace(goldenState, `"version":1`, `"version":2`, 1),
+		"expected format":       strings.Replace(goldenState, "import state", "rows", 1),
+		"is not a time":         strings.Replace(goldenState, "1700000000123456789", "0", 1),
+		"longer than":           goldenState + strings.Repeat(" ", maxStateLen),
+		`name "surprising"`:     strings.Replace(goldenState, "{", `{"surprising":1,`, 1),
 	} {
 		path := filepath.Join(t.TempDir(), "state")
 		if err := os.WriteFile(path, []byte(data), 0o600); err != nil {

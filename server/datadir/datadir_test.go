@@ -83,7 +83,7 @@ func TestOpenRefusesAndChangesNothing(t *testing.T) {
 		}, Newer, "the version of ballastd that wrote it"},
 		{"unknown field", func(t *testing.T, dir string) {
 			write(t, filepath.Join(dir, identityName), string(encodeRecord("identity", FormatVersion, []byte(`{"x":1}`))))
-		}, Corrupt, `unknown field "x"`},
+		}, Corrupt, `unknown object member name "x"`},
 		{"no cluster", func(t *testing.T, dir string) {
 			write(t, filepath.Join(dir, identityName), string(encodeRecord("identity", FormatVersion, []byte(`{"name":"a"}`))))
 		}, Corrupt, "UUID"},

@@ -1,10 +1,8 @@
 package datadir
 
 import (
-	"bytes"
-	"encoding/json"
+	"encoding/json/v2"
 	"fmt"
-	"io"
 	"time"
 	"uuid"
 )
@@ -81,13 +79,5 @@ func decodeIdentity(data []byte) (Identity, error) {
 
 // decodeStrictly decodes one JSON value and rejects unknown fields and anything after it.
 func decodeStrictly(data []byte, into any) error {
-	d := json.NewDecoder(bytes.NewReader(data))
-	d.DisallowUnknownFields()
-	if err := d.Decode(into); err != nil {
-		return err
-	}
-	if _, err := d.Token(); err != io.EOF {
-		return fmt.Errorf("more than one value")
-	}
-	return nil
+	return json.Unmarshal(data, into, json.RejectUnknownMembers(true))
 }

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/binary"
-	"encoding/json"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"io"
@@ -52,9 +52,7 @@ func readWALMetaFile(dir string) (walMetaFile, error) {
 
 // decodeList refuses unknown fields, because a damaged name would leave its value at zero.
 func decodeList(data []byte, list *types.PersistentState) error {
-	decoder := json.NewDecoder(bytes.NewReader(data))
-	decoder.DisallowUnknownFields()
-	return decoder.Decode(list)
+	return json.Unmarshal(data, list, json.RejectUnknownMembers(true))
 }
 
 // findSegments returns the segments in a directory, in the order in which they were made. It goes

@@ -1,8 +1,8 @@
 package backup
 
 import (
-	"bytes"
 	"encoding/json"
+	jsonv2 "encoding/json/v2"
 	"fmt"
 	"time"
 )
@@ -51,13 +51,8 @@ func decodeAbout(b []byte) (a About, err error) {
 	if len(b) > maxAbout {
 		return a, fmt.Errorf("%d bytes, expected at most %d", len(b), maxAbout)
 	}
-	d := json.NewDecoder(bytes.NewReader(b))
-	d.DisallowUnknownFields()
-	if err := d.Decode(&a); err != nil {
+	if err := jsonv2.Unmarshal(b, &a, jsonv2.RejectUnknownMembers(true)); err != nil {
 		return About{}, err
-	}
-	if int(d.InputOffset()) != len(b) {
-		return About{}, fmt.Errorf("unexpected data after the JSON value")
 	}
 	return a, nil
 }
