@@ -14,8 +14,11 @@ import (
 // decimal point, and a date with two readings to start with the day.
 //
 // Operation ids are made from the result. If it changes for any input, rows are imported twice.
-func Canonical(text string) string {
-	text = Name(text)
+func Canonical(text string) string { return Unicode17.Canonical(text) }
+
+// Canonical is the function Canonical in this version of Unicode.
+func (u Unicode) Canonical(text string) string {
+	text = u.Name(text)
 	first, _ := utf8.DecodeRuneInString(text)
 	_, _, startsWithMonth := monthName(text)
 	if strings.ContainsFunc(text, digit) && (!unicode.IsLetter(first) || startsWithMonth) {

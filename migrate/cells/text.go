@@ -10,10 +10,13 @@ import (
 
 // Name normalises a name, such as an account's. It removes the blanks around it and unifies
 // accents: macOS writes é as two characters, other systems as one, and both look the same.
-func Name(text string) string {
+func Name(text string) string { return Unicode17.Name(text) }
+
+// Name is the function Name in this version of Unicode.
+func (u Unicode) Name(text string) string {
 	for i := range len(text) {
 		if c := text[i]; c >= 0x80 || c <= ' ' && (i == 0 || i == len(text)-1) {
-			return norm.NFC.String(strings.TrimFunc(text, blank))
+			return u.normalise(norm.NFC, strings.TrimFunc(text, blank))
 		}
 	}
 	return text

@@ -26,7 +26,7 @@ func (r *reading) name(cell string) string {
 
 // accountName is like name, but keeps the apostrophe of an account that exists with it.
 func (r *reading) accountName(cell string) string {
-	written := cells.Name(r.table.Text(cell))
+	written := r.unicodeVersion().Name(r.table.Text(cell))
 	if r.Raw || r.keepApostrophe[written] {
 		return written
 	}

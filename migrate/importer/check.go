@@ -50,6 +50,7 @@ type plan struct {
 	layout         layout
 	idsFromContent bool
 	hasLegacyIDs   bool
+	hasNewLetters  bool // a row has a character that Unicode 15 lacks
 	hasSeconds     bool // a time is not a whole minute
 	hasTimeOfDay   bool // a time is not midnight in the file's zone
 	zone           *time.Location
@@ -170,6 +171,7 @@ func (p *plan) read(ctx context.Context, t *table.Table, reader *reading) error 
 			return err
 		}
 		p.summary.Rows++
+		p.hasNewLetters = p.hasNewLetters || hasNewLetters(line.Cells)
 		if line.Problem == "" && !isZero(optionalCell(line.Cells, uncharged)) {
 			p.summary.warn(`the amounts in column "uncharged" are not imported`)
 		}

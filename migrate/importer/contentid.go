@@ -124,7 +124,7 @@ func (r *reading) findLayout() layout {
 	inUse = append(inUse, r.plans.all()...)
 	found := layout{timed: r.time >= 0}
 	for position, name := range r.table.Header() {
-		column := idColumn{name: table.Fold(name), position: position, inUse: slices.Contains(inUse, position)}
+		column := idColumn{name: r.unicodeVersion().Fold(name), position: position, inUse: slices.Contains(inUse, position)}
 		if column.inUse || len(r.idWith) == 0 || slices.Contains(r.idWith, position) {
 			found.columns = append(found.columns, column)
 		}
@@ -136,7 +136,7 @@ func (r *reading) findLayout() layout {
 // content returns what makes two rows equal, with or without their amounts.
 func (r *reading) content(row []string, withAmounts bool) string {
 	var text strings.Builder
-	text.WriteString(cmp.Or(r.ToAccount, cells.Name(cell(row, r.account))))
+	text.WriteString(cmp.Or(r.ToAccount, r.unicodeVersion().Name(cell(row, r.account))))
 	for _, column := range r.layout.columns {
 		if !withAmounts && r.isAmount(column.position) {
 			continue
@@ -175,7 +175,7 @@ func (r *reading) canonical(row []string, column int) string {
 			return cells.CanonicalTime(at)
 		}
 	}
-	return cells.Canonical(text)
+	return r.unicodeVersion().Canonical(text)
 }
 
 // contentID returns the id of a row. The second of two equal rows gets another id than the first,

@@ -31,8 +31,8 @@ const (
 //
 //  1. The entry has the row's id. The row is sent, and the store answers as it did before.
 //  2. The entry has the row's legacy id. The row is sent under that id, with the same result.
-//  3. The entry has the id that the row would have without the columns that were added since, or
-//     if its labels were ordinary columns. The row is not sent.
+//  3. The entry has the id that the row would have in Unicode 15 (see unicode15.go), without the
+//     columns that were added since, or if its labels were ordinary columns. The row is not sent.
 //  4. The entry came from a file with other columns, and has the row's account, amount, time and
 //     reference. The row is not sent.
 //  5. The entry has the row's account, amount and time. Or it came from a file with other columns,
@@ -64,8 +64,15 @@ type duplicateSearch struct {
 
 // findDuplicates runs the search, if the file's rows may have had other ids.
 func (r *run) findDuplicates(ctx context.Context, t *table.Table) error {
-	if t == nil || r.newest == 0 || !r.plan.hasLegacyIDs {
+	if t == nil {
 		return nil
+	}
+	older, err := r.readInUnicode15(ctx, t)
+	if older != nil {
+		defer older.close()
+	}
+	if err != nil || r.newest == 0 || !r.plan.hasLegacyIDs && older == nil {
+		return err
 	}
 	s := &duplicateSearch{run: r, table: t, tag: r.plan.layout.tag(), amounts: map[string]*keys{}}
 	u := &s.untimed
@@ -81,7 +88,15 @@ func (r *run) findDuplicates(ctx context.Context, t *table.Table) error {
 	if err := r.readStatements(ctx, r.plan.accounts, r.newest, 0, s.collector); err != nil {
 		return err
 	}
-	if err := s.pairByID(); err != nil || !r.idsFromContent() {
+	if older != nil {
+		if err := r.readStatements(ctx, older.accounts, r.newest, 0, s.collector); err != nil {
+			return err
+		}
+	}
+	if err := s.pairByID(); err != nil {
+		return err
+	}
+	if err := s.pairInUnicode15(older); err != nil || !r.idsFromContent() {
 		return err
 	}
 	if err := s.pairWithoutAddedColumns(ctx); err != nil {

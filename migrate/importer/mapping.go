@@ -128,6 +128,8 @@ type Mapping struct {
 
 	// Options describe the file's form. The importer finds out what they do not say.
 	table.Options
+
+	inUnicode15 bool // see unicode15.go
 }
 
 // DefaultMapping returns the mapping for files that use Ballast's own column names.

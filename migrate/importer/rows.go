@@ -159,7 +159,7 @@ func (r *reading) accountIn(row []string, column int) string {
 func (r *reading) parseID(line table.Row, out *row) error {
 	switch {
 	case r.id >= 0:
-		id := cells.Name(r.table.Text(line.Cells[r.id]))
+		id := r.unicodeVersion().Name(r.table.Text(line.Cells[r.id]))
 		if id == "" {
 			return errors.New("the row has no id (if no row of this export has been imported yet, --id-from-row makes ids from the " +
 				"rows' content)")
@@ -168,7 +168,7 @@ func (r *reading) parseID(line table.Row, out *row) error {
 			return fmt.Errorf("id %q: %s", id, errorValueProblem)
 		}
 		out.id = r.prefix + id
-		if legacy := cells.Name(line.LegacyCells()[r.id]); legacy != id {
+		if legacy := r.unicodeVersion().Name(line.LegacyCells()[r.id]); legacy != id {
 			out.legacyID = r.prefix + legacy
 		}
 	case r.IDFromRow:

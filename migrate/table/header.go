@@ -10,8 +10,6 @@ import (
 	"strings"
 	"unicode"
 
-	"golang.org/x/text/unicode/norm"
-
 	"github.com/ballastdb/ballast/migrate/cells"
 )
 
@@ -77,11 +75,7 @@ func (t *Table) delimiterScore(delimiter rune) int {
 func Same(a, b string) bool { return a == b || Fold(a) == Fold(b) }
 
 // Fold returns the same text for column names that mean the same.
-func Fold(name string) string {
-	return strings.ToLower(strings.Join(strings.FieldsFunc(norm.NFKC.String(name), func(r rune) bool {
-		return unicode.IsSpace(r) || r == '_' || r == '\uFEFF'
-	}), " "))
-}
+func Fold(name string) string { return cells.Unicode17.Fold(name) }
 
 // MissingColumnError means that no line has all the wanted column names.
 type MissingColumnError struct {
