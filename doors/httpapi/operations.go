@@ -86,7 +86,7 @@ func (c *call) readHeaders() error {
 	if len(c.r.Header.Values(keyHeader)) == 1 && (c.givenKey == "" || c.givenKey == `""`) {
 		return invalid(keyHeader, "it is empty, so nothing was done: "+keyAdvice)
 	}
-	return nil
+	return checkUTF8(keyHeader, c.givenKey)
 }
 
 // chooseKey finds the id of the change. If the request has no key, it makes one.

@@ -30,7 +30,7 @@ func halfCharacter(path string) error {
 		"cut it between whole characters")
 }
 
-// checkUTF8 refuses an id or a name in a URL that is not UTF-8.
+// checkUTF8 refuses an id or a name in a URL or a header that is not UTF-8.
 func checkUTF8(name string, texts ...string) error {
 	if slices.ContainsFunc(texts, func(text string) bool { return !utf8.ValidString(text) }) {
 		return invalid(name, "it is not UTF-8")
