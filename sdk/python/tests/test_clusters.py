@@ -139,3 +139,10 @@ def test_a_file_without_a_cluster_needs_an_address_or_a_hand_over(
     tunnel.lead_to(first)
     Ballast(tunnel.url, charges_dir=tmp_path).close()
     assert (posted(first), age(tmp_path)) == (Decimal(9), [])
+
+
+def test_a_file_names_its_cluster_once_the_client_knows_it(cluster: Cluster, alice: str, tmp_path: Path) -> None:
+    with Ballast(cluster.url, charges_dir=tmp_path) as client:
+        assert client.queue_refund(f"{alice}-job").pending  # its file is written before the client's first request
+        [file] = tmp_path.iterdir()
+        assert json.loads(file.read_text())["origin"]["urls"][0].startswith("cluster:")

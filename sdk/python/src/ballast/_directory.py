@@ -48,6 +48,11 @@ class Directory:
         self._write(file, _to_json(bill, origin=self.owner.origin(home).as_stored()))
         return file
 
+    def name_cluster(self, bill: Bill, file: Path, home: Home) -> None:
+        """Adds the cluster's id to a file, which any other cluster at the same addresses would book otherwise."""
+        if file.exists():
+            self._replace(file, _to_json(bill, origin=self.owner.origin(home).as_stored()))
+
     def settle(self, bill: Bill, charge: Charge, file: Path | None, home: Home) -> bool:
         """Removes a bill. It notes first what is uncharged, and returns False if another worker has done that."""
         is_first = True
@@ -116,6 +121,9 @@ class Directory:
         with suppress(FileNotFoundError):
             if file.stat().st_size:
                 return
+        self._replace(file, text)
+
+    def _replace(self, file: Path, text: str) -> None:
         descriptor, name = tempfile.mkstemp(dir=self._path, suffix=".tmp")
         try:
             with open(descriptor, "wb") as draft:

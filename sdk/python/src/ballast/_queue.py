@@ -89,6 +89,8 @@ class Kept:
     since: float = field(default_factory=time.time)
     applied: AppliedAmount | None = None
     file: Path | None = None
+    lacks_cluster_id: bool = False
+    """Its file was written before the client knew its cluster."""
     is_deferred: bool = False
     """Its caller has gone on, so the queue sends it."""
     is_reported: bool = False
@@ -352,6 +354,9 @@ class Queue:
             kept.outcome = charge
         if charge.error:
             await enter_loop()  # callbacks run beside the loop
+        if charge.pending and kept.lacks_cluster_id and kept.home.id and (file := kept.file):
+            kept.lacks_cluster_id = False
+            await self._on_disk(lambda directory: directory.name_cluster(bill, file, kept.home))
         if charge.pending and kept.home is not self.cluster.home:
             self._leave_behind(kept)
             return
@@ -409,6 +414,7 @@ class Queue:
 
     async def _save(self, kept: Kept) -> None:
         if self._directory and not kept.file:
+            kept.lacks_cluster_id = kept.home.id is None
             kept.file = await self._on_disk(lambda directory: directory.save(kept.bill, kept.home))
 
     async def _on_disk(self, work: Callable[[Directory], T]) -> T | None:
