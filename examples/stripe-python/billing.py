@@ -268,16 +268,11 @@ def take_back(sale: Sale, total: Decimal, reference: str, way: returns.Way[Any])
         raise ByHand(f"{error} The rest is booked.") from error
 
 
-def booked_by_refund_id(charge: Json) -> Decimal:
-    """The recipe for TypeScript of Ballast 0.13.0 gave each booking its refund's id as the reference."""
-    return sum(map(returns.returned, charge.get("refund_ids", [])), Decimal(0))
-
-
 def follow_refunds(sale: Sale, charge: Json) -> None:
     """Books the sum of all refunds less what is booked, so a failed refund that is made again counts once."""
     if cents := charge["amount_refunded"]:
         is_cash = any(isinstance(x, TopUpRecord) for x in sale.grants)
-        total = share_of(sale, cents, charge) - booked_by_refund_id(charge)
+        total = share_of(sale, cents, charge)
         take_back(sale, total, charge["id"], returns.as_reversal if is_cash else returns.as_refund)
 
 
@@ -299,7 +294,7 @@ def follow_dispute(
     if cents <= 0 or returns.entries_of(f"{id}-won", "reversal"):
         return
     total = share_of(sale, cents, dispute, is_unclear="other_cents" in charge["metadata"])
-    refunded = returns.returned(charge["id"]) + booked_by_refund_id(charge)  # with refunds that have failed since
+    refunded = returns.returned(charge["id"])  # with refunds that have failed since
     total -= taken_for_failed_refunds(sale, charge, refunded, earlier)
     total = min(total, money(sale.net, sale.currency) - refunded)
     if pack and (most := returns.returnable(pack) + returns.returned(id)):
@@ -349,7 +344,7 @@ def check_failed_refunds(sale: Sale, charge: Json, disputes: list[Json], subject
     if len(live) == len(ids):
         return
     standing = [x for x in disputes if x["status"] != "won"]
-    booked = returns.returned(charge["id"]) + booked_by_refund_id(charge)
+    booked = returns.returned(charge["id"])
     rest = charge["amount"] - charge["amount_refunded"]
     for dispute in standing:
         booked += returns.returned(dispute["id"])

@@ -91,7 +91,7 @@ async function followCharge(ballast: Ballast, sale: Sale, disputes: Stripe.Dispu
 async function checkFailedRefunds(ballast: Ballast, sale: Sale, disputes: Stripe.Dispute[], subject: string): Promise<void> {
   if (sale.refunds.every(isLive)) return;
   const standing = disputes.filter(({ status }) => status !== "won");
-  let booked = (await returned(ballast, sale.charge.id)) + (await bookedByRefundId(ballast, sale));
+  let booked = await returned(ballast, sale.charge.id);
   let rest = sale.charge.amount - sum(liveRefunds(sale));
   for (const dispute of standing) {
     const cents = Math.min(dispute.amount, rest);
@@ -114,15 +114,14 @@ async function checkFailedRefunds(ballast: Ballast, sale: Sale, disputes: Stripe
 async function followRefunds(ballast: Ballast, sale: Sale): Promise<void> {
   const parts = liveRefunds(sale);
   if (parts.length === 0) return;
-  const total = shareOf(sale, parts, sale.charge) - (await bookedByRefundId(ballast, sale));
-  await book(ballast, sale, total, sale.charge.id, asRefund);
+  await book(ballast, sale, shareOf(sale, parts, sale.charge), sale.charge.id, asRefund);
 }
 
 /** `earlier` is the money of the charge's older disputes that you have not won. */
 async function followDispute(ballast: Ballast, sale: Sale, dispute: Stripe.Dispute, cents: number, earlier = 0): Promise<void> {
   if (cents <= 0 || (await entriesOf(ballast, `${dispute.id}-won`, "reversal")).length > 0) return;
   const share = shareOf(sale, [cents], dispute, "other_cents" in sale.charge.metadata);
-  const refunded = (await returned(ballast, sale.charge.id)) + (await bookedByRefundId(ballast, sale)); // with refunds that have failed since
+  const refunded = await returned(ballast, sale.charge.id); // with refunds that have failed since
   const total = min(share - takenForFailedRefunds(sale, refunded, earlier), BigInt(sale.net) * sale.cent - refunded);
   // A part of a pack may have been revoked by hand.
   const most = sale.isPlan ? 0n : (await returnable(ballast, sale.payment)) + (await returned(ballast, dispute.id));
@@ -149,13 +148,6 @@ async function book(ballast: Ballast, { payment, charge, cent }: Sale, total: bi
   const uncovered = await takeBack(ballast, payment, total, reference, way);
   const [part, whole] = [uncovered, total].map((money) => format(Number(money) / Number(cent), charge.currency));
   if (uncovered) throw new ByHand(`No grant covers ${part} of the ${whole} for ${reference}. The rest is booked.`);
-}
-
-/** The recipe of Ballast 0.13.0 gave each booking its refund's id as the reference. */
-async function bookedByRefundId(ballast: Ballast, { refunds }: Sale): Promise<bigint> {
-  let booked = 0n;
-  for (const { id } of refunds) booked += await returned(ballast, id);
-  return booked;
 }
 
 /** Returns how much of some money that goes back has paid for credit. */

@@ -11,14 +11,14 @@ import Stripe from "stripe";
 import { stripeUrl } from "./stripe.mjs";
 
 const here = (path) => fileURLToPath(new URL(path, import.meta.url));
-export const repository = here("../../../..");
+const repository = here("../../../..");
 const { hostname: host, port } = new URL(stripeUrl);
 const stripe = new Stripe("sk_test_none", { protocol: "http", host, port, maxNetworkRetries: 0, telemetry: false });
 
-export async function typescript(source, url) {
+export async function typescript(url) {
   const resolve = ({ path }) => ({ path: import.meta.resolve(path), external: true });
   const plugins = [{ name: "packages", setup: (bundler) => bundler.onResolve({ filter: /^(ballastdb|stripe)$/ }, resolve) }];
-  const entryPoints = [join(source, "sdk/typescript/examples/stripe-returns.ts")];
+  const entryPoints = [join(repository, "sdk/typescript/examples/stripe-returns.ts")];
   const { outputFiles } = await build({ entryPoints, plugins, bundle: true, format: "esm", write: false });
   const { bookReturn } = await import(`data:text/javascript,${encodeURIComponent(outputFiles[0].text)}`);
   const ballast = new Ballast({ url });
@@ -29,11 +29,11 @@ export async function typescript(source, url) {
   };
 }
 
-export async function python(source, url) {
+export async function python(url) {
   const secret = "whsec_none";
   const env = {
     ...process.env, BALLAST_URL: url, STRIPE_URL: stripeUrl, STRIPE_SECRET_KEY: "sk_test_none", STRIPE_WEBHOOK_SECRET: secret,
-    PYTHONPATH: `${source}/examples/stripe-python:${repository}/sdk/python/src`,
+    PYTHONPATH: `${repository}/examples/stripe-python:${repository}/sdk/python/src`,
   };
   const server = spawn(process.env.PYTHON ?? "python3", ["-B", here("endpoint.py")], { env, stdio: ["pipe", "pipe", "inherit"] });
   const ended = once(server, "exit").then(() => Promise.reject(new Error("The endpoint has ended.")));

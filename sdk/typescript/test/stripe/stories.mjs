@@ -9,7 +9,7 @@ import { request } from "node:http";
 import { buffer } from "node:stream/consumers";
 import { after, describe, test } from "node:test";
 import { startCluster } from "ballastdb/testing";
-import { python, repository, typescript } from "./recipes.mjs";
+import { python, typescript } from "./recipes.mjs";
 import { sales, settle } from "./sales.mjs";
 import { listen, Payment } from "./stripe.mjs";
 
@@ -30,11 +30,7 @@ const proxy = await listen(async (incoming, outgoing) => {
   answer.pipe(outgoing.writeHead(answer.statusCode, answer.headers));
 });
 
-const released = process.env.RELEASED_SOURCE;
-const [recipes, oldRecipes] = await Promise.all([repository, released].map(async (source) => ({
-  typescript: await typescript(source, proxy),
-  python: await python(source, proxy),
-})));
+const recipes = { typescript: await typescript(proxy), python: await python(proxy) };
 
 class Customer {
   static count = 0;
@@ -59,19 +55,19 @@ class Customer {
     return (100 * grants.reduce((sum, { waiting = 0 }) => sum + Number(waiting), Number(posted))) / this.bought;
   }
 
-  async deliver(event, recipe = this.recipe) {
-    const { failed, told } = await recipe(structuredClone(event));
+  async deliver(event) {
+    const { failed, told } = await this.recipe(structuredClone(event));
     if (failed) this.failing.set(event, failed);
     else this.failing.delete(event);
-    if (told) this.told.push(told);
-    if (told && recipe === this.recipe) {
+    if (told) {
+      this.told.push(told);
       assert.match(told, new RegExp(`\\d\\.\\d\\d USD, charge ${this.payment.charge.id}`));
       assert.match(told, new RegExp(`account ${this.account}|ballast_grant`));
     }
   }
 
-  async deliverAll(events, recipe) {
-    for (const event of [...events]) await this.deliver(event, recipe);
+  async deliverAll(events) {
+    for (const event of [...events]) await this.deliver(event);
   }
 
   /** Plays a step at Stripe, and returns its events. */
@@ -110,7 +106,6 @@ const steps = [
   [/^failures repeat(?:: (.+))?$/, repeatFailures],
   [/^told (.+)/, (c, text) => assert.match(c.told.at(-1), new RegExp(text))],
   [/^at once$/, (c) => Promise.all([...c.late, ...c.late.splice(0)].map((event) => c.deliver(event)))],
-  [/^(\w+) 0\.13\.0: (.+)/, (c, language, step) => c.deliverAll(c.atStripe(step), oldRecipes[language])],
   [/^before the write: (.+)/, beforeTheWrite],
   [/^lose the answer$/, loseTheAnswer],
 ];
