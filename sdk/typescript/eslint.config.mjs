@@ -4,7 +4,7 @@ import typescript from "typescript-eslint";
 const nodeGlobals = Object.fromEntries(Object.getOwnPropertyNames(globalThis).map((name) => [name, "readonly"]));
 
 export default typescript.config(
-  { ignores: ["dist"] },
+  { ignores: ["dist", "**/stripe-shop.ts"] }, // its imports exist only in a copy, which test/agent-example.mjs checks
   js.configs.recommended,
   { files: ["**/*.mjs"], languageOptions: { globals: nodeGlobals } },
   {

@@ -97,7 +97,7 @@ func TestTheManualPassesMypy(t *testing.T) {
 }
 
 const tsconfig = `{"compilerOptions": {
-	"strict": true, "allowJs": true, "checkJs": true, "noEmit": true, "skipLibCheck": true,
+	"strict": true, "allowJs": true, "checkJs": true, "noEmit": true, "skipLibCheck": true, "allowImportingTsExtensions": true,
 	"target": "es2025", "module": "nodenext", "lib": ["es2025"], "types": ["node"], "moduleDetection": "force",
 	"paths": {"ballastdb": ["%[1]s/dist/index.d.ts"], "ballastdb/testing": ["%[1]s/dist/testing.d.ts"], "ioredis": ["%[2]s"]}
 }}`

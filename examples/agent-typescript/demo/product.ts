@@ -11,6 +11,7 @@ import { fileURLToPath } from "node:url";
 import type { Ballast } from "ballastdb";
 import { setUpLedger } from "../src/customers.ts";
 import { mailedKinds } from "../src/mails.ts";
+import { finishPurchases } from "../src/packs.ts";
 import { renewPlans } from "../src/plan.ts";
 import { createApp, type Services } from "../src/server.ts";
 import { openStore } from "../src/store.ts";
@@ -49,7 +50,8 @@ export async function startProduct(ballast: Ballast, endpoints: string, { port =
     secrets: { processor: newSecret(), webhook: newSecret() },
     ...replace,
   };
-  const server = createServer(createApp(services).use("/demo", routes)).listen(port, "127.0.0.1");
+  const app = createApp(services).use("/demo", routes);
+  const server = createServer(app).listen(port, "127.0.0.1");
   await once(server, "listening");
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 
@@ -66,26 +68,26 @@ export async function startProduct(ballast: Ballast, endpoints: string, { port =
     ["sink", "webhook", "--name", "mails", "--url", `${url}/ballast/events`, "--kind", mailedKinds, "--after", "0"],
   ].map((args) => startWorker(args, env));
 
-  const renew = () => renewPlans(services, services.sendMail);
-  const renewals = setInterval(() => void renew().catch(console.error), 60_000);
+  const collect = () => Promise.all([renewPlans(services, services.sendMail), finishPurchases(services, services.sendMail)]);
+  const everyMinute = setInterval(() => void collect().catch(console.error), 60_000);
 
   /** Moves the test clock a day at a time, so that each plan renews on its day. */
   async function advance(by: string) {
     const days = /^(\d+)d$/.exec(by)?.[1];
     for (const step of days ? Array<string>(Number(days)).fill("1d") : [by]) {
       await ballast.advanceClock({ by: step });
-      await renew();
+      await collect();
     }
   }
 
   async function stop() {
-    clearInterval(renewals);
+    clearInterval(everyMinute);
     await Promise.all(workers.map((stopWorker) => stopWorker()));
     server.close().closeAllConnections();
     await ballast.close();
     await rm(dir, { recursive: true, maxRetries: 5 }); // a last webhook may still be writing
   }
-  return { url, services, payments, linkFor, advance, stop };
+  return { url, services, payments, linkFor, collect, advance, stop };
 }
 
 /** Returns the function that stops the worker. A worker that fails prints its log. */

@@ -9,7 +9,7 @@ const cluster = await startCluster({ clock: new Date(Date.now() - seededDays * 2
 const { ballast } = cluster;
 const product = await startProduct(ballast, cluster.endpoints, { port: Number(process.env.PORT ?? 3000), log: console.log });
 for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => void product.stop().then(cluster.stop).then(() => process.exit()));
-const secret = await seed(product.services, "ada");
+const secret = await seed(product.services, "ada", process.env.CARD ?? "visa-4242");
 
 console.log(`
 Ada's billing page:  ${product.url}${product.linkFor("ada")}

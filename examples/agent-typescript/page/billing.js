@@ -1,10 +1,11 @@
 // Loads the page, and connects its buttons to the server's routes.
 import { showChart } from "./chart.js";
-import { call, confirm, onSubmit, openForm, ServerError, toast } from "./forms.js";
-import { buyPack, showPacks } from "./packs.js";
+import { call, confirm, onSubmit, openForm, ServerError, showError, toast } from "./forms.js";
+import * as packs from "./packs.js";
+import * as plan from "./plan.js";
 import { markUnsaved, showRecharge, shownPrice } from "./recharge.js";
 import { showBalance, showGrants, showHistory, showKeys, showNotices, showPlan } from "./sections.js";
-import { byId, dialogById, formById, inputById, longDate, money, number, timezone } from "./view.js";
+import { byId, dialogById, formById, inputById, longDate, timezone } from "./view.js";
 
 /** @import { History, Overview } from "../src/overview.js" */
 
@@ -12,6 +13,7 @@ import { byId, dialogById, formById, inputById, longDate, money, number, timezon
 let overview;
 /** @type {History} */
 let history;
+let pagesShown = 1;
 let shown = "";
 let loading = Promise.resolve();
 let refreshTimer = 0;
@@ -27,14 +29,23 @@ async function load() {
   const [latest, firstPage] = await Promise.all([fetchOverview(), fetchHistory("")]);
   byId("offline").hidden = byId("welcome").hidden = true;
   byId("billing").hidden = false;
-  refreshIn(latest.recharge.charging || latest.plan.due ? 2000 : 15_000);
+  refreshIn(latest.recharge.charging || latest.plan.due || latest.purchase.paying ? 2000 : 15_000);
   const content = JSON.stringify([{ ...latest, now: longDate(latest.now) }, firstPage.rows]);
-  if (content === shown) return; // keeps the focus, and the history's further pages
-  [overview, history, shown] = [latest, firstPage, content];
+  if (content === shown) return;
+  let pages = firstPage;
+  for (let page = 1; page < pagesShown && pages.next; page++) pages = await withNextPage(pages);
+  if (shown && whoMayPay(latest) !== whoMayPay(overview)) showError(formById("recharge"), ""); // such as "Add a card first"
+  [overview, history, shown] = [latest, pages, content];
+  const focused = document.activeElement?.id;
   for (const show of [showNotices, showBalance, showGrants, showChart, showPlan, showRecharge]) show(overview);
   showKeys(overview, askForBudget, askToRevoke);
   showHistoryPages();
+  if (focused) document.getElementById(focused)?.focus({ preventScroll: true }); // the keys' buttons are new
+  updatePayments();
 }
+
+/** @param {Overview} overview */
+const whoMayPay = ({ card, suspended, disputed, recharge }) => [card, suspended, disputed, recharge.paused].join();
 
 /** @param {unknown} error */
 function showFailure(error) {
@@ -64,9 +75,15 @@ function showHistoryPages() {
   byId("more").hidden = history.next === "";
 }
 
+/** @param {History} earlier */
+async function withNextPage(earlier) {
+  const { rows, next } = await fetchHistory(earlier.next);
+  return { rows: [...earlier.rows, ...rows], next };
+}
+
 onSubmit("more", async () => {
-  const { rows, next } = await fetchHistory(history.next);
-  history = { rows: [...history.rows, ...rows], next };
+  history = await withNextPage(history);
+  pagesShown++;
   showHistoryPages();
 });
 
@@ -85,30 +102,46 @@ onSubmit("save-card", async (fields) => {
   toast("Your card is saved.");
 });
 
-byId("open-packs").onclick = () => {
-  if (!overview.card) return askForCard();
-  showPacks(overview);
-  openForm("buy");
-};
-window.onstorage = () => dialogById("packs-dialog").open && showPacks(overview); // another tab has begun or finished an order
-onSubmit("buy", async ({ choice }) => toast(await buyPack(overview, /** @type {string} */ (choice)).finally(refresh)));
+/** The dialogs that charge the card, by the ids of their forms. */
+const payments = Object.entries({ buy: packs, subscribe: plan });
+
+for (const [id, payment] of payments) {
+  onSubmit(id, async (fields) => {
+    const message = await payment.pay(fields).finally(refresh).catch((/** @type {unknown} */ error) => {
+      const outcome = payment.outcomeOf(overview); // only the answer may have been lost
+      if (!outcome) throw error;
+      return outcome;
+    });
+    toast(message);
+  });
+}
+
+/** An open dialog shows the present terms. It closes if its payment was made meanwhile, so that it invites no second one. */
+function updatePayments() {
+  for (const [id, payment] of payments) {
+    const [dialog, outcome] = [formById(id).closest("dialog"), payment.outcomeOf(overview)];
+    if (!dialog?.open) continue;
+    if (!outcome) {
+      payment.update(overview);
+    } else if (formById(id).ariaBusy !== "true") {
+      dialog.close();
+      toast(outcome);
+    }
+  }
+}
+
+byId("open-packs").onclick = () => (overview.card ? packs.open(overview) : askForCard());
 
 byId("change-plan").onclick = () => {
   const { active, paidUntil } = overview.plan;
   if (active && paidUntil) return askToCancel(paidUntil);
-  if (!overview.card) return askForCard();
-  const { plan, currency } = overview.catalog;
-  const start = paidUntil ? longDate(paidUntil) : "today";
-  const text = `You get ${number(plan.credits)} credits a month for ${money(plan.price, currency)}, starting ${start}.`;
-  confirm({ title: `Subscribe to ${plan.name}?`, text, button: "Subscribe" }, async () => {
-    await change("PUT", "/billing/plan", { price: plan.price });
-    toast("Your plan is active.");
-  });
+  return overview.card ? plan.open(overview) : askForCard();
 };
 
 /** @param {string} end */
 function askToCancel(end) {
-  const text = `You keep this month's credits until ${longDate(end)}.`;
+  const recharge = overview.recharge.terms ? " Auto-recharge stays on, and charges your card when your credits run low." : "";
+  const text = `You keep this month's credits until ${longDate(end)}.${recharge}`;
   confirm({ title: "Cancel your plan?", text, button: "Cancel plan" }, async () => {
     await change("DELETE", "/billing/plan");
     toast("Your plan is cancelled.");
@@ -133,9 +166,10 @@ onSubmit("create-key", async (fields) => {
   inputById("secret").value = secret;
   byId("copy").textContent = "Copy";
   dialogById("key-dialog").close();
-  dialogById("secret-dialog").showModal();
+  openForm("show-secret");
   inputById("secret").select();
 });
+formById("show-secret").onsubmit = (event) => event.preventDefault(); // a second Enter must not dismiss the secret
 dialogById("secret-dialog").onclose = () => (inputById("secret").value = "");
 byId("copy").onclick = async () => {
   byId("copy").textContent = await navigator.clipboard.writeText(inputById("secret").value).then(() => "Copied", () => "Cannot copy");

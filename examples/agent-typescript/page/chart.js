@@ -1,8 +1,9 @@
 // Usage by day and model, as stacked bars. The legend shows the chosen day, or else all days.
+// Refunds have a figure of their own, because a refund may be for another day's usage.
 import { byId, dayMs, element, number, shortDate, titleOf } from "./view.js";
 
 /** @import { Overview } from "../src/overview.js" */
-/** @typedef {{ date: string, used: number[] }} Day */
+/** @typedef {{ date: string, used: number[], refunded: number }} Day */
 
 const shownDays = 30;
 
@@ -15,8 +16,9 @@ export function daysOf({ now, usage, catalog }) {
   const today = Date.UTC(local.getFullYear(), local.getMonth(), local.getDate());
   return Array.from({ length: shownDays }, (_, i) => {
     const date = new Date(today - (shownDays - 1 - i) * dayMs).toISOString().slice(0, 10);
-    const used = catalog.codes.map((code) => Number(usage.find((row) => row.date === date && row.code === code)?.used ?? 0));
-    return { date, used };
+    const rows = usage.filter((row) => row.date === date);
+    const used = catalog.codes.map((code) => Number(rows.find((row) => row.code === code)?.used ?? 0));
+    return { date, used, refunded: sum(rows.map((row) => Number(row.refunded))) };
   });
 }
 
@@ -38,7 +40,7 @@ export function showChart(overview) {
     chosen = index;
     bars.forEach((bar, i) => bar.classList.toggle("chosen", i === index));
     const day = days[index ?? -1];
-    showLegend(overview.catalog.codes, day ? shortDate(day.date) : `Last ${shownDays} days`, day ? [day] : days);
+    showLegend(overview, day ? shortDate(day.date) : `Last ${shownDays} days`, day ? [day] : days);
   }
   choose();
   bars.forEach((bar, i) => (bar.onpointerenter = () => choose(i)));
@@ -75,12 +77,15 @@ function gridline(value, top) {
   return line;
 }
 
-/** @param {string[]} codes @param {string} period @param {Day[]} days */
-function showLegend(codes, period, days) {
+/** @param {Overview} overview @param {string} period @param {Day[]} days */
+function showLegend({ catalog: { codes }, usage }, period, days) {
   const total = element("div", element("small", period), element("strong", `${number(totalOf(days))} credits`));
   const parts = codes.map((code, series) => {
     const used = sum(days.map((day) => day.used[series] ?? 0));
     return element("div", element("small", element(`i.series-${series}`), titleOf(code)), element("strong", number(used)));
   });
+  const refunded = sum(days.map((day) => day.refunded));
+  const hasRefunds = usage.some((row) => Number(row.refunded) > 0); // on any day, so that the chart does not move under the finger
+  if (hasRefunds) parts.push(element("div", element("small", "Refunded"), element("strong", number(refunded))));
   byId("legend").replaceChildren(total, ...parts);
 }

@@ -48,10 +48,35 @@ export function openForm(id) {
   const form = formById(id);
   showError(form, "");
   form.closest("dialog")?.showModal();
+  ignoreTaps();
 }
 
+/** Shows what a dialog will charge. @param {string} id @param {string} text */
+export function showTerms(id, text) {
+  if (byId(id).textContent !== text) ignoreTaps();
+  byId(id).textContent = text;
+}
+
+// The input that opens a dialog must not confirm it. So a dialog takes no taps at first, a held Enter
+// counts once, and index.html gives the focus to an element on which a second Enter does nothing.
+const doubleTapMs = 600;
+let tapTimer = 0;
+
+function ignoreTaps() {
+  setPointerEvents("none");
+  clearTimeout(tapTimer);
+  tapTimer = window.setTimeout(() => setPointerEvents(""), doubleTapMs);
+}
+
+/** @param {string} value */
+function setPointerEvents(value) {
+  for (const dialog of document.querySelectorAll("dialog")) dialog.style.pointerEvents = value;
+}
+
+document.addEventListener("keydown", (event) => event.key === "Enter" && event.repeat && event.preventDefault());
+
 /** @param {HTMLFormElement} form @param {string} text */
-function showError(form, text) {
+export function showError(form, text) {
   const line = form.querySelector(".error");
   if (line) line.textContent = text;
 }

@@ -1,49 +1,43 @@
-// Buys a pack. The browser keeps an order until its outcome is known, and all tabs repeat that order
-// before they begin another. So a lost answer, a closed dialog or a reload never pays twice.
-import { call, ServerError } from "./forms.js";
+// The dialog that buys a pack. It sends the order's number with what it shows, and the server pays each number once.
+import { call, openForm, showTerms } from "./forms.js";
 import { cardName } from "./sections.js";
 import { byId, element, money, number } from "./view.js";
 
 /** @import { Overview } from "../src/overview.js" */
 
-/** @param {Overview} overview */
-function openOrder({ customer, catalog }) {
-  const [pack = "", order] = localStorage.getItem(`order/${customer}`)?.split("/") ?? [];
-  return pack in catalog.packs ? { pack, order } : undefined;
-}
+let shown = { order: 0, card: "" };
 
 /** @param {Overview} overview */
-export function showPacks(overview) {
+export function open(overview) {
   const { packs, currency } = overview.catalog;
-  const open = openOrder(overview);
-  const offers = Object.entries(packs).filter(([name]) => !open || name === open.pack);
-  const choices = offers.map(([name, { credits, price }]) => {
+  const choices = Object.entries(packs).map(([name, { credits, price }]) => {
     const radio = Object.assign(document.createElement("input"), { type: "radio", name: "choice", value: `${name}/${price}` });
-    radio.onchange = () => (byId("pay").textContent = open ? "Finish purchase" : `Pay ${money(price, currency)}`);
+    radio.onchange = () => (byId("pay").textContent = `Pay ${money(price, currency)}`);
     return element("label", radio, element("b", `${number(credits)} credits`), element("span", money(price, currency)));
   });
-  const unanswered = "Your last payment has no answer yet, and may have gone through. Finish that purchase first. You pay for it only once.";
-  byId("packs-note").textContent = open ? unanswered : `${cardName(overview.card ?? "")}. Credits last for a year.`;
   byId("packs").replaceChildren(...choices);
   choices[0]?.click();
+  update(overview);
+  openForm("buy");
 }
 
-/** Returns the message for the customer. @param {Overview} overview @param {string} choice a pack and the price that was shown */
-export async function buyPack(overview, choice) {
-  const place = `order/${overview.customer}`;
-  const [chosen, price] = choice.split("/");
-  const open = openOrder(overview);
-  const { pack, order } = open ?? { pack: chosen, order: crypto.randomUUID() };
-  localStorage.setItem(place, `${pack}/${order}`);
-  try {
-    await call("POST", "/billing/packs", { pack, price, order });
-    localStorage.removeItem(place);
-    return open ? "Your purchase is complete, and you have paid once." : "Your credits are added.";
-  } catch (error) {
-    // A decline is final. Any other refusal of a repeat says nothing about the first try.
-    const isUnpaid = error instanceof ServerError && (error.status === 402 || (error.status < 500 && !open));
-    if (isUnpaid) localStorage.removeItem(place);
-    if (open || !isUnpaid) showPacks(overview);
-    throw error;
-  }
+/** @param {Overview} overview */
+export function update({ purchase: { order }, card = "" }) {
+  shown = { order, card };
+  showTerms("packs-note", `${cardName(card)}. Credits last for a year.`);
+}
+
+const complete = "Your purchase is complete, and you have paid once.";
+
+/** Says what has become of the dialog's order, if it was placed here or anywhere else. @param {Overview} overview */
+export function outcomeOf({ purchase }) {
+  if (purchase.lastPaid >= shown.order) return complete;
+  return purchase.paying ? "Your payment is under way." : undefined;
+}
+
+/** Returns the message for the customer. @param {Record<string, FormDataEntryValue>} fields */
+export async function pay({ choice }) {
+  const [pack, price] = /** @type {string} */ (choice).split("/");
+  const { repeated } = /** @type {{ repeated: boolean }} */ (await call("POST", "/billing/packs", { pack, price, ...shown }));
+  return repeated ? complete : "Your credits are added.";
 }

@@ -21,6 +21,7 @@ export function showRecharge(overview) {
   if (!isUnsaved) fill(overview);
   /** @type {HTMLFieldSetElement} */ (byId("recharge-terms")).disabled = !toggle.checked;
   const isComplete = form.checkValidity();
+  byId("recharge-declined").hidden = !(overview.recharge.terms && overview.recharge.declined); // on a phone, the notices are far above
   byId("recharge-summary").textContent = isComplete ? summaryOf(overview) : "";
   byId("in-force").textContent = `${isUnsaved ? "This takes effect when you save it. " : ""}${inForce(overview)}`;
   byId("in-force").hidden = isComplete && !isUnsaved;

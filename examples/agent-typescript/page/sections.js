@@ -6,16 +6,17 @@ import { byId, counted, dayMs, element, longDate, money, number, shortDate } fro
 
 /** Why auto-recharge buys nothing, although the balance is low. @type {Record<string, string>} */
 const obstacles = {
-  count_cap: "Auto-recharge has reached your limit for 30 days. Buy credits, or raise the limit.",
+  count_cap: "Auto-recharge has tried your card as often as you allow in 30 days. Buy credits, or raise the limit.",
   unused: "Auto-recharge waits until you start another run, so that you do not pay for credits that expire unused.",
   debt: "Auto-recharge waits, because you owe more than three recharges would pay. Please buy credits.",
   grants: "Auto-recharge waits, because you have too many unused packs.",
 };
 
 /** @param {Overview} overview */
-export function showNotices({ suspended, disputed, recharge, balance, plan, catalog }) {
+export function showNotices({ suspended, disputed, recharge, balance, plan, purchase, catalog }) {
   const notices = [];
   const obstacle = obstacles[recharge.obstacle ?? ""];
+  if (purchase.paying) notices.push("Your payment for a pack is under way. Its credits will arrive by themselves, and you pay only once.");
   if (suspended) notices.push("Your account is suspended. No run starts, no plan renews, and your card is not charged. Please contact support.");
   if (disputed) notices.push("A payment was disputed. You can buy nothing, no plan renews, and your card is not charged. Please contact support.");
   if (disputed && recharge.paused) notices.push("A dispute takes back the credits that were bought. Your plan's or other credits pay for the spent part.");
@@ -23,7 +24,7 @@ export function showNotices({ suspended, disputed, recharge, balance, plan, cata
   if (!suspended && !disputed) {
     if (plan.lapsed) notices.push(`Your card was declined, so your ${catalog.plan.name} plan has stopped. Please check your card, and subscribe again.`);
     if (recharge.terms && recharge.declined) notices.push("Your card was declined for auto-recharge. Please change your card.");
-    if (obstacle) notices.push(obstacle);
+    if (obstacle && !(recharge.declined && recharge.obstacle === "count_cap")) notices.push(obstacle); // a higher limit would not help
   }
   if (balance.startsWith("-")) notices.push(`You owe ${number(balance.slice(1))} credits. Your next credits pay for them first.`);
   byId("notices").replaceChildren(...notices.map((text) => element("p.notice", text)));
@@ -72,7 +73,7 @@ export function showPlan(overview) {
   byId("change-plan").textContent = active ? "Cancel plan" : "Subscribe";
   const cannotPay = overview.suspended || overview.disputed;
   byId("change-plan").toggleAttribute("disabled", due || (cannotPay && !active));
-  byId("open-packs").toggleAttribute("disabled", cannotPay);
+  byId("open-packs").toggleAttribute("disabled", cannotPay || overview.purchase.paying);
   byId("card-use").textContent = !card ? "Purchases need a card" : cannotPay ? "Is not charged" : "Pays for all purchases";
   byId("card-name").textContent = card ? cardName(card) : "No card";
   byId("open-card").textContent = card ? "Change card" : "Add card";
@@ -94,15 +95,16 @@ export const cardName = (card) => `Card ending in ${card.slice(-4)}`;
 export function showKeys({ keys, largestEstimate }, changeBudget, revoke) {
   const sorted = keys.filter((key) => !key.revoked).sort((a, b) => (a.name ?? "").localeCompare(b.name ?? ""));
   const rows = sorted.map((key) => {
-    const { name = "", hint = "", used = "0", budget = "0" } = key;
+    const { name = "", hint = "", used = "0", budget = "0", renews } = key;
     const share = Number(used) / Number(budget);
     const buttons = Object.entries({ Budget: changeBudget, Revoke: revoke }).map(([text, action]) =>
-      Object.assign(element("button", text), { ariaLabel: `${text} ${name}`, onclick: () => action(key) }),
+      Object.assign(element("button", text), { id: `${text}-${key.id}`, ariaLabel: `${text} ${name}`, onclick: () => action(key) }),
     );
     const gauge = gaugeOf(`${number(used)} of ${number(budget)} used this month`, share, share >= 0.8);
     const title = element("div", element("b", name), element("small", `sk_…${hint}`));
     if (Number(budget) - Number(used) < largestEstimate) {
-      title.append(element("small.soon", `Too little is left for a run: a step needs up to ${number(largestEstimate)}. Raise the budget.`));
+      const remedy = renews && Number(budget) >= largestEstimate ? `Raise the budget, or wait until it renews on ${longDate(renews)}.` : "Raise the budget.";
+      title.append(element("small.soon", `Too little is left for a run: a step needs up to ${number(largestEstimate)}. ${remedy}`));
     }
     return element("li", title, gauge, ...buttons);
   });
@@ -127,6 +129,7 @@ export function showHistory(history, { keys, catalog }) {
     if (kind === "charge") details.push(counted(steps, "step"));
     if (stopped) details.push("Stopped before its end");
     if (kind === "refund") details.push("Refunded");
+    if (kind === "expiry" && source) details.push("Expired");
     if (keyName) details.push(keyName);
     if (price) details.push(money(price, catalog.currency) + (price.startsWith("-") ? " returned" : ""));
     const credits = Number(amount) > 0 ? element("span.amount.plus", `+${number(amount)}`) : element("span.amount", number(amount));

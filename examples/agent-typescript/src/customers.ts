@@ -1,10 +1,9 @@
-// Customers, their packs and their auto-recharge. A customer is an account in Ballast, and there is no other table.
-import { type Ballast, RefusedError } from "ballastdb";
+// Customers, their cards and their auto-recharge. A customer is an account in Ballast, and there is no other table.
+import type { Ballast } from "ballastdb";
 import { codes, currency, ledger, lowBalance, packLasts, type PackName, packs, planPriority, trial } from "./catalog.ts";
 import { HttpError } from "./input.ts";
 import { withLock } from "./lock.ts";
-import { cardOf, pay, readAutoRecharge, type Shop } from "./payments.ts";
-import { forCustomer } from "./refusals.ts";
+import { cardOf, readAutoRecharge } from "./payments.ts";
 
 /** Is safe at every start, because a repeated id changes nothing. */
 export async function setUpLedger(ballast: Ballast) {
@@ -26,32 +25,13 @@ export async function signUp(ballast: Ballast, account: string, email: string) {
 
 /** `card` is the processor's name for a saved card, never the card's number. */
 export async function saveCard(ballast: Ballast, account: string, card: string) {
-  await ballast.setLabels(account, { labels: { card } });
+  await withLock(`purchase/${account}`, async () => {
+    const { labels = {} } = await ballast.getAccount(account);
+    const endsDecline = labels.plan === "declined" && labels.card !== card; // the decline was another card's
+    await ballast.setLabels(account, { labels: { card }, remove: endsDecline ? ["plan"] : [] });
+  });
   const recharge = await readAutoRecharge(ballast, account);
   if (recharge?.policy?.off === false) await ballast.setTopUpPolicy(account, { payment_reference: card, merge: true });
-}
-
-/** A pack is a grant: credit with a price and an end. */
-const termsOf = (name: PackName) => ({ price: packs[name].price, currency, expires_in: packLasts, warn: "14d" });
-
-/** Repeat `order` until the call succeeds. The lock keeps two tabs from paying for the last grant that fits. */
-export async function buyPack(shop: Shop, account: string, name: PackName, order: string) {
-  const { credits, price } = packs[name];
-  await withLock(`purchase/${account}`, async () => {
-    const payment = await pay(shop, account, `${name}/${order}`, price, { create_grant: { account, amount: credits, ...termsOf(name) } });
-    await grantPack(shop.ballast, account, name, payment).catch((error: unknown) => {
-      if (!(error instanceof RefusedError)) throw error;
-      throw new HttpError(503, `You have paid, but we cannot add the credits yet. ${forCustomer(error).message}`); // the page keeps the order
-    });
-  });
-}
-
-/**
- * The payment's id is the grant's id. So one payment makes one grant, and a dispute finds it.
- * Without `retry_refused`, a repeat would get an earlier refusal again, although the pack is paid.
- */
-export async function grantPack(ballast: Ballast, account: string, name: PackName, payment: string) {
-  await ballast.createGrant(account, packs[name].credits, { ...termsOf(name), id: payment, retry_refused: true });
 }
 
 /**

@@ -36,7 +36,15 @@ export function credits(body: unknown, field: string): string {
   return String(Number(value));
 }
 
-/** The page sends the price that it has shown, so that nobody agrees to one price and pays another. */
+export function orderNumber(body: unknown): number {
+  const order = Number(fieldOf(body, "order"));
+  if (!Number.isSafeInteger(order) || order < 1) throw new HttpError(400, "The order must be the number that the overview has.");
+  return order;
+}
+
+/** The page sends each term that it has shown, so that nobody agrees to one price, card or date and gets another. */
+export const shown = (body: unknown, term: string) => (fieldOf(body, term) === undefined ? undefined : text(body, term));
+
 export function checkShownPrice(body: unknown, price: string) {
-  if ((fieldOf(body, "price") ?? price) !== price) throw new HttpError(409, "The price has changed. Please reload the page.");
+  if ((shown(body, "price") ?? price) !== price) throw new HttpError(409, "The price has changed. Please reload the page.");
 }

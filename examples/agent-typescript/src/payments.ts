@@ -1,5 +1,5 @@
 // Every payment that this server asks for goes through `pay`. Ballast guards auto-recharge by itself.
-import { type Account, type Ballast, type GroupOperation, NotFoundError } from "ballastdb";
+import { type Account, type Ballast, type GroupOperation, NotFoundError, RefusedError } from "ballastdb";
 import { HttpError } from "./input.ts";
 import type { Store } from "./store.ts";
 
@@ -7,11 +7,18 @@ import type { Store } from "./store.ts";
  * Takes a payment, once for each key, and returns the processor's id of the payment. It throws a
  * DeclineError if the card is declined. After any other error, the card may have been charged.
  */
-export type Checkout = (payment: { key: string; card: string; price: string }) => Promise<string>;
+export type Checkout = (payment: { account: string; key: string; card: string; price: string }) => Promise<string>;
 
 export class DeclineError extends HttpError {
   constructor() {
     super(402, "Your card was declined.");
+  }
+}
+
+/** A payment has no answer yet. The job that runs every minute finishes it. */
+export class UnderWayError extends Error {
+  constructor(cause: unknown) {
+    super(`A payment is under way: ${String(cause)}`, { cause });
   }
 }
 
@@ -24,21 +31,26 @@ export interface Shop {
 }
 
 /** Pays for `goods`, once for each order, and returns the payment's id. The caller then books the goods with that id. */
-export async function pay({ ballast, checkout, findPayment }: Shop, account: string, order: string, price: string, goods: GroupOperation) {
+export async function pay(shop: Shop, account: string, order: string, price: string, goods: GroupOperation, agreedCard?: string) {
   const key = `${account}/${order}`;
-  const earlier = await findPayment(account, key); // `checkout` would charge again if the processor has forgotten the key, as Stripe does after a day
-  if (earlier) return earlier;
-  const card = await cardOf(ballast, account);
-  await ballast.preview([goods]); // a refusal must come before the payment
-  return checkout({ key, card, price });
+  try {
+    const earlier = await shop.findPayment(account, key); // `checkout` would charge again if the processor has forgotten the key, as Stripe does after a day
+    if (earlier) return earlier;
+    const card = await cardOf(shop.ballast, account, agreedCard);
+    await shop.ballast.preview([goods]); // a refusal must come before the payment
+    return await shop.checkout({ account, key, card, price });
+  } catch (error) {
+    throw error instanceof HttpError || error instanceof RefusedError ? error : new UnderWayError(error);
+  }
 }
 
-/** Returns the card to charge, or says why no card may be charged. */
-export async function cardOf(ballast: Ballast, account: string): Promise<string> {
+/** Returns the card to charge, or says why no card may be charged. If the customer has agreed to one card, no other is charged. */
+export async function cardOf(ballast: Ballast, account: string, agreedCard?: string): Promise<string> {
   const [customer, recharge] = await Promise.all([ballast.getAccount(account), readAutoRecharge(ballast, account)]);
   if (customer.frozen) throw new HttpError(403, "Your account is suspended. Please contact support.");
   if (isDisputed(customer, recharge)) throw new HttpError(403, "A payment was disputed, so we charge no card. Please contact support.");
   if (!customer.labels?.card) throw new HttpError(400, "Add a card first.");
+  if (agreedCard && agreedCard !== customer.labels.card) throw new HttpError(409, "Your card has changed. Please check it, and try again.");
   return customer.labels.card;
 }
 

@@ -29,12 +29,15 @@ export function planOf({ labels = {} }: Account, now: string) {
 }
 
 /** A repeat costs nothing, and neither does a return within a month that is paid. If the answer is lost, `renewPlans` finishes the purchase. */
-export async function subscribe(shop: Shop, account: string) {
+export async function subscribe(shop: Shop, account: string, shown: { card?: string; start?: string } = {}) {
+  const { ballast } = shop;
   await withLock(`purchase/${account}`, async () => {
-    await cardOf(shop.ballast, account);
-    if ((await shop.ballast.getAccount(account)).labels?.plan !== "active") {
+    await cardOf(ballast, account, shown.card);
+    if ((await ballast.getAccount(account)).labels?.plan !== "active") {
       await collect(shop, account); // an earlier subscription ends on its own terms
-      await shop.ballast.setLabels(account, { labels: { plan: "active", plan_price: plan.price, plan_credits: plan.credits } });
+      const { paidUntil: start = "today" } = planOf(await ballast.getAccount(account), (await ballast.getClock()).time);
+      if ((shown.start ?? start) !== start) throw new HttpError(409, "The starting date has changed. Please check it, and try again.");
+      await ballast.setLabels(account, { labels: { plan: "active", plan_price: plan.price, plan_credits: plan.credits } });
     }
     const refusal = await collect(shop, account);
     if (refusal) throw refusal;

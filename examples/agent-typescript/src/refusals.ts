@@ -1,6 +1,7 @@
 // Says why a request has failed. Ballast's own messages are written for you, so customers get these.
 import { InvalidRequestError, RefusedError, SignatureError } from "ballastdb";
 import { HttpError } from "./input.ts";
+import { UnderWayError } from "./payments.ts";
 
 export function forCustomer(error: unknown, isDisputed = false): HttpError {
   if (error instanceof HttpError) return error;
@@ -10,6 +11,7 @@ export function forCustomer(error: unknown, isDisputed = false): HttpError {
   if (error instanceof URIError) return new HttpError(400, "The address is invalid."); // from Express
   if (error instanceof Error && "expose" in error) return new HttpError(400, "The body must be JSON, of at most 100 kB."); // from Express
   console.error(error);
+  if (error instanceof UnderWayError) return new HttpError(503, "Your payment is under way. We will finish it, and you pay only once.");
   return new HttpError(503, "Something went wrong on our side. Please try again.");
 }
 

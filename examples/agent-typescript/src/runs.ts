@@ -74,7 +74,7 @@ async function runStep(ballast: Ballast, store: Store, run: Run, step: Step, inp
   const details = { reference: run.name, code: step.code };
   const saved = await store.get<SavedStep>(place);
   if (saved) {
-    // The process may have died between saving and charging. If it did not, this changes nothing.
+    // The process may have died before the charge, or the charge may have had no answer. If it was booked, this changes nothing.
     await ballast.charge(run.key, saved.cost, { ...details, hold: saved.hold });
     return saved.text;
   }
@@ -83,7 +83,7 @@ async function runStep(ballast: Ballast, store: Store, run: Run, step: Step, inp
     const { text, cost } = await step.work(input);
     const isFirst = await store.add(place, { text, cost, hold: hold.id } satisfies SavedStep);
     if (!isFirst) throw new HttpError(409, "Another request is working on this run. Ask again in a moment.");
-    await hold.charge(cost);
+    await hold.charge(cost); // if this throws, the customer gets no text until a resumed run has charged the saved step
     return text;
   }, details);
 }

@@ -4,11 +4,12 @@ import { fileURLToPath } from "node:url";
 import { InsufficientFundsError, type Processor, topUpHandler, verifyWebhook } from "ballastdb";
 import express, { type ErrorRequestHandler, type Request, Router } from "express";
 import { type PackName, packs, plan, rechargeLimits, rechargeThresholds } from "./catalog.ts";
-import { buyPack, startAutoRecharge, stopAutoRecharge } from "./customers.ts";
-import { checkShownPrice, choice, credits, HttpError, text } from "./input.ts";
+import { startAutoRecharge, stopAutoRecharge } from "./customers.ts";
+import { checkShownPrice, choice, credits, HttpError, orderNumber, shown, text } from "./input.ts";
 import { authenticate, createKey, revokeKey, setBudget } from "./keys.ts";
 import { mailEvent, type SendMail } from "./mails.ts";
 import { readHistory, readOverview } from "./overview.ts";
+import { buyPack } from "./packs.ts";
 import { isDisputed, readAutoRecharge, type Shop } from "./payments.ts";
 import { cancelPlan, reviewPlan, subscribe } from "./plan.ts";
 import { forCustomer } from "./refusals.ts";
@@ -62,12 +63,12 @@ function billingRoutes(services: Services) {
       response.json(await readHistory(services, me(request), text(request.query, "timezone"), page));
     })
     .post("/packs", async (request, response) => {
-      await buyPack(services, me(request), packOf(request), text(request.body, "order", 64));
-      response.json({});
+      const body: unknown = request.body;
+      response.json({ repeated: await buyPack(services, me(request), packOf(request), orderNumber(body), shown(body, "card")) });
     })
     .put("/plan", async (request, response) => {
       checkShownPrice(request.body, plan.price);
-      await subscribe(services, me(request));
+      await subscribe(services, me(request), { card: shown(request.body, "card"), start: shown(request.body, "start") });
       response.json({});
     })
     .delete("/plan", async (request, response) => {

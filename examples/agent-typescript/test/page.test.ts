@@ -65,6 +65,13 @@ const returnTo = (page: Page) => page.evaluate(() => window.dispatchEvent(new Ev
 const intercept = (page: Page, path: string, deliver: (route: Route) => Promise<void>) =>
   page.route(`**${path}`, (route) => route.fetch().then(() => deliver(route)), { times: 1 });
 const lose = (route: Route) => route.abort();
+const phone = { viewport: { width: 390, height: 720 }, hasTouch: true };
+
+/** Keeps the page from learning what changes elsewhere, until the function that it returns is called. */
+async function keepStale(page: Page) {
+  await page.route("**/billing/overview*", lose);
+  return () => page.unroute("**/billing/overview*");
+}
 
 async function payForPack(page: Page) {
   await button(page, "Buy credits").click();
@@ -74,7 +81,7 @@ async function payForPack(page: Page) {
 async function subscribe(page: Page) {
   await button(page, "Subscribe").click();
   await dialog(page).getByRole("button", { name: "Subscribe" }).click();
-  await page.locator("#confirm[aria-busy=false]").waitFor({ state: "attached" });
+  await page.locator("#subscribe[aria-busy=false]").waitFor({ state: "attached" });
 }
 
 async function saveRecharge(page: Page, on: boolean, terms: Record<string, string> = {}) {
@@ -128,7 +135,7 @@ test("a new customer does everything with the keyboard", async (t) => {
   assert.ok(log.some((line) => line.startsWith("new customer: customer-")));
   await press(button(page, "Save card"), "Enter");
   await page.getByText("Your card is saved.").waitFor();
-  await press(button(page, "Buy credits"), "Enter", "ArrowDown");
+  await press(button(page, "Buy credits"), "Enter", "Tab", "ArrowDown");
   await press(button(page, "Pay $22.00"), "Enter");
   await page.getByText("Your credits are added.").waitFor();
   assert.match(await textOf(section(page, "Balance")), /3,000 credits/);
@@ -296,29 +303,30 @@ test("a dispute is announced, and the disputed card is not charged", async (t) =
   assert.equal(await textOf(page.locator("#notices")), "");
 });
 
-test("a purchase is paid once, although its answer is lost and the dialog, the page or the tab is new", async (t) => {
+test("a purchase is paid once, although its answer is lost and another tab repeats it", async (t) => {
   const lea = await newCustomer(product, "lea");
   const page = await open(t, lea.link);
   const otherTab = await page.context().newPage();
   await otherTab.goto(product.url);
   await button(otherTab, "Buy credits").click();
+  const [letRefresh] = [await keepStale(page), await keepStale(otherTab)];
 
   await intercept(page, "/billing/packs", lose);
   await payForPack(page);
   await shows(page, "We got no answer from the server.");
   await button(page, "Cancel").click();
-  await button(page, "Buy credits").click();
   await intercept(page, "/billing/packs", (route) => route.fulfill({ status: 502, contentType: "text/html", body: "<h1>Bad Gateway</h1>" }));
-  await button(page, "Finish purchase").click();
-  await shows(page, "We got no answer from the server.");
-  await page.reload();
   await button(page, "Buy credits").click();
-  await shows(page, "Your last payment has no answer yet");
-
-  await button(otherTab, "Finish purchase").click();
+  await page.locator("#pay").click();
+  await shows(page, "We got no answer from the server.");
+  await otherTab.locator("#pay").click();
   await shows(otherTab, "you have paid once");
-  assert.deepEqual([lea.paid().length, await lea.balance()], [1, "1500"]);
-  await button(page, "Pay $10.00").click(); // a second purchase that she intends is paid
+
+  await letRefresh();
+  await returnTo(page);
+  await shows(page, "you have paid once");
+  assert.deepEqual([await dialog(page).count(), lea.paid().length, await lea.balance()], [0, 1, "1500"]);
+  await payForPack(page); // a second purchase that she intends is paid
   await shows(page, "Your credits are added.");
   assert.equal(lea.paid().length, 2);
 });
@@ -335,6 +343,8 @@ test("a dialog stays open while its payment goes on, and shows the decline", asy
   await dialog(page).getByText("Your card was declined.").waitFor();
 
   await max.call("PUT", "/demo/card", { card: "visa-4242" }); // a decline ends its order, so the next try reaches the new card
+  await returnTo(page);
+  await dialog(page).getByText("Card ending in 4242").waitFor();
   await button(page, "Pay $10.00").click();
   await shows(page, "Your credits are added.");
   assert.equal(max.paid().length, 1);
@@ -345,6 +355,8 @@ test("a dialog stays open while its payment goes on, and shows the decline", asy
   await until(async () => (await max.overview()).recharge.declined);
   await returnTo(page);
   await shows(page, "Please change your card.");
+  assert.doesNotMatch(await textOf(page.locator("#notices")), /limit/);
+  assert.match(await textOf(page.locator("#recharge")), /The last try was declined/);
   await bookDispute(ballast, max.paid()[0]!.reference); // then another card would not help
   await returnTo(page);
   await shows(page, "A payment was disputed");
@@ -354,6 +366,7 @@ test("a dialog stays open while its payment goes on, and shows the decline", asy
 test("a plan is paid once, although its answer is lost", async (t) => {
   const ned = await newCustomer(product, "ned");
   const page = await open(t, ned.link);
+  await keepStale(page);
   await intercept(page, "/billing/plan", lose);
   await subscribe(page);
   await shows(page, "We got no answer from the server.");
@@ -402,7 +415,7 @@ test("a refusal gives its real reason, and a higher budget resumes a stopped run
   const page = await open(t, pam.link);
   assert.match(await textOf(section(page, "History")), /Second Jan 1 · 1 step · Stopped before its end · CI −3 First Jan 1 · 2 steps · CI/);
 
-  assert.match(await textOf(section(page, "API keys")), /Too little is left for a run: a step needs up to 30/);
+  assert.match(await textOf(section(page, "API keys")), /Too little is left for a run: a step needs up to 30.* renews on Feb 1, 2027/);
   await button(page, "Budget CI").click();
   await page.getByLabel("Credits a month", { exact: true }).fill("0100");
   await button(page, "Save budget").click();
@@ -444,6 +457,127 @@ test("a key whose secret was lost is replaced, and the secret can be copied", as
   assert.equal((await quy.run(secret, "First")).status, 200);
 });
 
+test("the input that opens a dialog never confirms it", async (t) => {
+  const tia = await newCustomer(product, "tia");
+  const page = await open(t, tia.link, phone);
+  const sent: string[] = [];
+  page.on("request", (request) => request.method() === "GET" || sent.push(new URL(request.url()).pathname));
+  await page.clock.install({ time: 0 });
+  await page.clock.pauseAt(60_000); // however slow this machine is, the second tap follows at once
+
+  await button(page, "Subscribe").tap();
+  const { x, y } = (await dialog(page).getByRole("button", { name: "Subscribe" }).boundingBox())!;
+  await page.touchscreen.tap(x + 10, y + 10);
+  await page.keyboard.press("Escape");
+  assert.deepEqual(sent, []);
+  await page.clock.resume();
+
+  for (const name of ["Buy credits", "Subscribe", "Change card"]) {
+    await button(page, name).focus();
+    for (let repeats = 0; repeats < 4; repeats++) await page.keyboard.down("Enter");
+    await page.keyboard.up("Enter");
+    await page.keyboard.press("Enter");
+    assert.deepEqual([sent, await dialog(page).count()], [[], 1], name);
+    await page.keyboard.press("Escape");
+  }
+
+  await button(page, "Create key").click();
+  await page.getByLabel("Name").fill("CI");
+  await page.keyboard.press("Enter");
+  await shows(page, "Copy your key");
+  await page.keyboard.press("Enter");
+  assert.ok(await page.getByText("Copy your key").isVisible());
+  assert.deepEqual([sent, tia.paid()], [["/billing/keys"], []]);
+});
+
+test("a dialog charges only the card that it names, and keeps the chosen pack", async (t) => {
+  const uli = await newCustomer(product, "uli", "visa-0002");
+  const page = await open(t, uli.link);
+  await button(page, "Buy credits").click();
+  await page.getByRole("radio", { name: /10,000/ }).check();
+  await page.route("**/billing/packs", (route) => uli.call("PUT", "/demo/card", { card: "visa-4242" }).then(() => route.continue()), { times: 1 });
+  await button(page, "Pay $80.00").click();
+  await page.locator("#buy[aria-busy=false]").waitFor({ state: "attached" });
+  assert.deepEqual(uli.paid(), []);
+  assert.match(await textOf(dialog(page)), /Card ending in 4242.* Your card has changed/);
+  await button(page, "Pay $80.00").click();
+  await shows(page, "Your credits are added.");
+  assert.equal(await uli.balance(), "10500");
+});
+
+test("a payment without an answer is under way on every device, and the server finishes it", async (t) => {
+  const val = await newCustomer(product, "val");
+  const { checkout } = product.services;
+  const timeOut = () => Promise.reject(new Error("timeout"));
+  t.mock.method(console, "error", () => {});
+  t.mock.method(product.services, "checkout", (payment: Parameters<typeof checkout>[0]) => checkout(payment).then(timeOut));
+  t.mock.method(product.services, "findPayment", (_: string, key: string) => (product.payments.has(key) ? timeOut() : Promise.resolve(undefined)));
+  const page = await open(t, val.link);
+  await payForPack(page);
+  await page.locator("#buy[aria-busy=false]").waitFor({ state: "attached" });
+  const otherDevice = await open(t, val.link, phone);
+  assert.match(await textOf(otherDevice.locator("#notices")), /Your payment for a pack is under way/);
+  await subscribe(page);
+  assert.equal(await textOf(page.locator("#toast")), "Your payment is under way.");
+
+  t.mock.restoreAll();
+  await product.collect();
+  await otherDevice.getByText("3,500").waitFor();
+  assert.deepEqual([val.paid().length, await textOf(otherDevice.locator("#notices"))], [2, ""]);
+  await bookDispute(ballast, val.paid()[0]!.reference);
+});
+
+test("an order that never left the browser is dropped", async (t) => {
+  const wes = await newCustomer(product, "wes");
+  const page = await open(t, wes.link);
+  await page.route("**/billing/packs", lose, { times: 1 });
+  await payForPack(page);
+  await shows(page, "We got no answer from the server.");
+  await button(page, "Cancel").click();
+  await button(page, "Buy credits").click();
+  assert.equal(await page.getByRole("radio").count(), 3);
+  await page.getByRole("radio", { name: /2,500/ }).check();
+  await button(page, "Pay $22.00").click();
+  await shows(page, "Your credits are added.");
+  assert.deepEqual(wes.paid().map(({ price }) => price), ["22.00"]);
+});
+
+test("a message ends with its cause, and cancelling the plan says that auto-recharge goes on", async (t) => {
+  const xia = await newCustomer(product, "xia", "visa-0002");
+  await xia.call("PUT", "/billing/plan");
+  await ballast.setLabels("xia", { remove: ["card"] });
+  const page = await open(t, xia.link);
+  await saveRecharge(page, true);
+  assert.match(await textOf(page.locator(".settings")), /Add a card first.* Your card was declined for Pro/);
+  await button(page, "Add card").click();
+  await button(page, "Save card").click();
+  await shows(page, "Your card is saved.");
+  assert.doesNotMatch(await textOf(page.locator(".settings")), /Add a card first|declined/);
+
+  await saveRecharge(page, true);
+  await subscribe(page);
+  await button(page, "Cancel plan").click();
+  assert.match(await textOf(dialog(page)), /Auto-recharge stays on/);
+});
+
+test("a run in the background keeps the history's pages and the focus, and each key's run has its own row", async (t) => {
+  const yun = await newCustomer(product, "yun");
+  const [first, second] = [await yun.newKey("1000", "Internationalisation"), await yun.newKey("1000", "Staging")];
+  for (let run = 1; run <= 7; run++) await yun.run(first, `Run ${run}`);
+  const page = await open(t, yun.link, { viewport: { width: 320, height: 640 } });
+  await button(page, "Show more").click();
+  await button(page, "Show more").waitFor({ state: "hidden" });
+  await button(page, "Revoke Staging").focus();
+  await yun.run(second, "Run 7");
+  await returnTo(page);
+  await shows(page, "23 of 1,000 used");
+  const history = await textOf(section(page, "History"));
+  assert.match(history, /Run 1 .* Free credits/);
+  for (const key of ["Internationalisation", "Staging"]) assert.ok(history.includes(`Run 7 Jan 1 · 2 steps · ${key} −23`), history);
+  assert.equal(await page.evaluate(() => document.activeElement?.ariaLabel), "Revoke Staging");
+  assert.equal(await page.locator("#keys b").first().evaluate((name) => name.getClientRects().length), 1, "The name breaks within a word.");
+});
+
 // The tests below move the clock.
 
 function advanceTo(day: Date) {
@@ -457,6 +591,7 @@ test("the page says why auto-recharge waits after credit has expired unused", as
   await advanceTo(new Date("2027-01-15"));
   const page = await open(t, ray.link);
   await shows(page, "Auto-recharge waits until you start another run");
+  assert.match(await textOf(section(page, "History")), /Free credits Jan 15 · Expired −500/);
   assert.doesNotMatch(await textOf(page.locator("#recharge")), /charged at once/);
   assert.match((await ray.run(await ray.newKey(), "First")).body.error!, /Auto-recharge is charging your card/);
   await until(async () => (await ray.balance()) === "1000");
@@ -512,4 +647,32 @@ test("payments, history and page agree in every month", async (t) => {
     assert.equal(/declined, so your Pro plan has stopped/.test(await textOf(page.locator("#notices"))), month === 1);
   }
   assert.equal(log.filter((line) => line === "mail to sue@example.com: Your Pro plan has stopped. Your card was declined.").length, 1);
+});
+
+test("a subscription whose starting date has passed shows its new terms first", async (t) => {
+  const abe = await newCustomer(product, "abe");
+  for (const method of ["PUT", "DELETE"]) await abe.call(method, "/billing/plan");
+  const end = new Date((await abe.overview()).plan.paidUntil!);
+  const page = await open(t, abe.link);
+  await button(page, "Subscribe").click();
+  await page.route("**/billing/plan", (route) => advanceTo(end).then(() => route.continue()), { times: 1 });
+  await dialog(page).getByRole("button", { name: "Subscribe" }).click();
+  await page.locator("dialog [aria-busy=false]").waitFor({ state: "attached" });
+  assert.equal(abe.paid().length, 1);
+  assert.match(await textOf(dialog(page)), /starting today.* The starting date has changed/);
+  await dialog(page).getByRole("button", { name: "Subscribe" }).click();
+  await shows(page, "Your plan is active.");
+  assert.equal(abe.paid().length, 2);
+});
+
+test("a refund on a later day leaves that day's usage as it is", async (t) => {
+  const zed = await newCustomer(product, "zed");
+  const key = await zed.newKey();
+  await ballast.debit("zed", "400", { code: "smart-model", reference: "Long run" });
+  await advanceTo(new Date(Date.parse((await zed.overview()).now) + 24 * 60 * 60 * 1000));
+  await ballast.refundReference("zed", "Long run");
+  await zed.run(key, "Short run");
+  const page = await open(t, zed.link);
+  await page.locator(".day:last-child").hover();
+  assert.match(await textOf(page.locator("#legend")), /^\w+ \d+ 23 credits Fast model 3 Smart model 20 Web search 0 Refunded 400$/);
 });

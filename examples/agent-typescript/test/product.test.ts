@@ -2,12 +2,13 @@
 // a test advances it. Each test has customers of its own.
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
+import type { Ballast } from "ballastdb";
 import { startCluster } from "ballastdb/testing";
 import { startProduct } from "../demo/product.ts";
 import { plan as offer } from "../src/catalog.ts";
-import { buyPack } from "../src/customers.ts";
 import { authenticate } from "../src/keys.ts";
 import { mailEvent } from "../src/mails.ts";
+import { buyPack } from "../src/packs.ts";
 import type { Checkout } from "../src/payments.ts";
 import { renewPlans, subscribe } from "../src/plan.ts";
 import { runAgent, type Step, StepError } from "../src/runs.ts";
@@ -149,10 +150,24 @@ test("a month whose payment has no answer arrives although the plan is stopped, 
 
 test("a pack whose payment has no answer is paid once, although the processor has forgotten its key", async () => {
   const dot = await newCustomer(product, "dot");
-  await assert.rejects(buyPack({ ...product.services, checkout: loseAnswer }, "dot", "small", "1"), /timeout/);
+  await assert.rejects(buyPack({ ...product.services, checkout: loseAnswer }, "dot", "small", 1), /timeout/);
   const checkout: Checkout = (payment) => product.services.checkout({ ...payment, key: `${payment.key}/forgotten` });
-  await buyPack({ ...product.services, checkout }, "dot", "small", "1");
+  await buyPack({ ...product.services, checkout }, "dot", "small", 1);
   assert.deepEqual([dot.paid().length, await dot.balance()], [1, "1500"]);
+});
+
+test("the server finishes a pack without an answer, and charges only the card that the customer has agreed to", async () => {
+  const customers = await Promise.all(["pia", "pit", "poe"].map((id) => newCustomer(product, id)));
+  const isDown = () => Promise.reject(new Error("timeout"));
+  await assert.rejects(buyPack({ ...product.services, checkout: loseAnswer }, "pia", "small", 1), /timeout/);
+  for (const id of ["pit", "poe"]) await assert.rejects(buyPack({ ...product.services, checkout: isDown }, id, "small", 1), /timeout/);
+  for (const customer of [customers[0]!, customers[2]!]) await customer.call("PUT", "/demo/card", { card: "visa-0002" });
+  await product.collect();
+  const states = customers.map(async ({ paid, balance, overview }) => [paid().length, await balance(), (await overview()).purchase.paying]);
+  assert.deepEqual(await Promise.all(states), [[1, "1500", false], [1, "1500", false], [0, "500", false]]);
+  await mailed("poe", "nothing was charged. Your card has changed.");
+  assert.deepEqual((await customers[0]!.call("POST", "/billing/packs", { pack: "large", order: 1 })).body, { repeated: true });
+  assert.equal(customers[0]!.paid().length, 1);
 });
 
 test("a month that is refused after its payment arrives later", async () => {
@@ -205,7 +220,7 @@ test("if two tabs buy the last pack that an account can take, only one pays", as
   const pam = await newCustomer(product, "pam");
   await Promise.all(Array.from({ length: 30 }, () => ballast.createGrant("pam", "1")));
   const before = product.payments.size;
-  await Promise.allSettled(["1", "2"].map((order) => buyPack(product.services, "pam", "small", order)));
+  await Promise.allSettled([1, 2].map((order) => buyPack(product.services, "pam", "small", order)));
   assert.deepEqual([product.payments.size - before, await pam.balance()], [1, "1530"]);
 });
 
@@ -217,7 +232,7 @@ test("a pack that is refused after its payment arrives when the order is repeate
     await ballast.createGrant("quy", "1", { id: "gift/quy" });
     return product.services.checkout(payment);
   };
-  await assert.rejects(buyPack({ ...product.services, checkout: checkoutBesideGift }, "quy", "small", "1"), /You have paid.*too many unused packs/);
+  await assert.rejects(buyPack({ ...product.services, checkout: checkoutBesideGift }, "quy", "small", 1), /You have paid.*too many unused packs/);
 
   await ballast.revokeGrant("gift/quy");
   assert.equal((await quy.call("POST", "/billing/packs", { pack: "small", order: "1" })).status, 200);
@@ -303,6 +318,20 @@ test("a run resumes after a crash between saving a step and charging it", async 
   assert.equal((await gus.run(secret, "long")).body.credits, "100");
   assert.deepEqual(worked, ["plan", "search", "write"]);
   assert.equal(await gus.balance(), "400");
+});
+
+test("a step whose charge is given up is not delivered, and is charged once when the run resumes", async () => {
+  const zoe = await newCustomer(product, "zoe");
+  const secret = await zoe.newKey();
+  const giveUp = () => Promise.reject(new Error("The charge has no answer."));
+  const inOutage: Pick<Ballast, "hold"> = {
+    hold: (key, estimate, work, details) => ballast.hold(key, estimate, (hold) => work({ ...hold, id: hold.id, charge: giveUp }), details),
+  };
+  const run = { key: await authenticate(ballast, secret), name: "outage", prompt: "e-bikes" };
+  await assert.rejects(runAgent(inOutage as Ballast, product.services.store, steps, run), /no answer/);
+  assert.equal(await zoe.balance(), "500");
+  assert.deepEqual((await zoe.run(secret, "outage")).body, { answer: "e-bikes", credits: "100" });
+  assert.equal(await zoe.balance(), "400");
 });
 
 test("two requests for one run are charged once", async () => {

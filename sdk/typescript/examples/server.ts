@@ -2,7 +2,7 @@ import { createServer } from "node:http";
 import { buffer } from "node:stream/consumers";
 import { topUpHandler } from "ballastdb";
 import Stripe from "stripe";
-import { stripeProcessor } from "./stripe.js";
+import { stripeProcessor } from "./stripe.ts";
 
 // A charge and a cancel, each tried twice, must fit into the worker's deadline of 37 seconds.
 const stripe = new Stripe(process.env.STRIPE_SECRET_KEY!, { timeout: 8000, maxNetworkRetries: 1 });

@@ -2,8 +2,8 @@ import { type Ballast, type Entry, HistoryExpiredError, InvalidRequestError, Not
 import type Stripe from "stripe";
 import {
   asDispute, asRefund, entriesOf, exact, giveBack, min, type Payment, places, returnable, returned, takeBack, type Way,
-} from "./stripe-credit.js";
-import { stripeDecimals } from "./stripe.js";
+} from "./stripe-credit.ts";
+import { stripeDecimals } from "./stripe.ts";
 
 /** A payment that exceeds its pack's price by more than this has bought something else too. */
 const highestTax = 0.3;

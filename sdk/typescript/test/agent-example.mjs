@@ -2,25 +2,36 @@
 import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
+import { cp, mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { basename, join, resolve } from "node:path";
 import { after, test } from "node:test";
 import { promisify } from "node:util";
-import { startProduct } from "../../../examples/agent-typescript/demo/product.ts";
-import { newCustomer, until } from "../../../examples/agent-typescript/test/helpers.ts";
-import { fakeStripe, stripeProcessor } from "./fake-stripe.mjs";
-import { ballast, cluster } from "./support.mjs";
+import { Ballast } from "ballastdb";
+import { until } from "../../../examples/agent-typescript/test/helpers.ts";
+import { fakeStripe } from "./fake-stripe.mjs";
+import { Payment, read } from "./stripe/stripe.mjs";
+import { cluster } from "./support.mjs";
 
 after(cluster.stop);
 
-test("the demo's link, its curl command and its prompt work, and it stops cleanly", async (t) => {
-  const demo = spawn("node", ["demo/start.ts"], { env: { ...process.env, PORT: "0" }, stdio: ["pipe", "pipe", "inherit"] });
+/** Does what `npm start` does, and signs in as the demo's customer. */
+async function startDemo(t, cwd, env) {
+  const demo = spawn("node", ["demo/start.ts"], { cwd, env: { ...process.env, ...env, PORT: "0" }, stdio: ["pipe", "pipe", "inherit"] });
   t.after(() => demo.kill());
   let output = "";
   demo.stdout.on("data", (text) => (output += text));
-  await until(() => output.includes("Ctrl-C"));
+  await until(() => output.includes("Ctrl-C") || demo.exitCode !== null);
+  assert.equal(demo.exitCode, null, "The demo has not started.");
 
   const [link, url] = /(http:\S+)\/demo\/sign-in\/\S+/.exec(output);
   const [Cookie] = (await fetch(link, { redirect: "manual" })).headers.get("Set-Cookie").split(";");
-  const overview = async () => (await fetch(`${url}/billing/overview?timezone=UTC`, { headers: { Cookie } })).json();
+  const call = (method, path, body) => fetch(url + path, { method, headers: { Cookie, "Content-Type": "application/json" }, body: JSON.stringify(body) });
+  return { demo, output, url, call, overview: async () => (await call("GET", "/billing/overview?timezone=UTC")).json() };
+}
+
+test("the demo's link, its curl command and its prompt work, and it stops cleanly", async (t) => {
+  const { demo, output, overview } = await startDemo(t);
   const before = await overview();
   const { stdout } = await promisify(execFile)("sh", ["-c", /curl .*\n.*/.exec(output)[0]]);
   assert.equal(before.balance - (await overview()).balance, Number(JSON.parse(stdout).credits));
@@ -40,13 +51,75 @@ test("the demo's link, its curl command and its prompt work, and it stops cleanl
   assert.deepEqual(await once(demo, "close"), [0, null]);
 });
 
-test("auto-recharge charges the pack's price with the Stripe recipe", async (t) => {
-  const { stripe, intents } = await fakeStripe(t);
-  const product = await startProduct(ballast, cluster.endpoints, { log() {}, replace: { processor: stripeProcessor(stripe) } });
-  t.after(product.stop);
-  const ann = await newCustomer(product, "ann", "cus_123/pm_good");
-  await ann.call("PUT", "/billing/auto-recharge", { pack: "medium", threshold: "500", limit: "1" });
-  await ballast.debit("ann", "1");
-  await until(async () => (await ann.balance()) === "2999");
-  assert.deepEqual(intents.map(({ amount, currency, customer }) => [amount, currency, customer]), [[2200, "usd", "cus_123"]]);
+/** Returns a copy of the example, in which the README's steps for real cards are done. Its Stripe is at `address`. */
+async function copyWithStripe(t, address) {
+  const copy = await mkdtemp(join(tmpdir(), "agent-stripe-"));
+  t.after(() => rm(copy, { recursive: true }));
+  await cp(".", copy, { recursive: true, filter: (path) => basename(path) !== "node_modules" });
+  await mkdir(join(copy, "node_modules"));
+  const packages = [...(await readdir("node_modules")).map((name) => `node_modules/${name}`), "../../sdk/typescript/node_modules/stripe"];
+  for (const path of packages) await symlink(resolve(path), join(copy, "node_modules", basename(path)));
+
+  const [steps] = /### Real cards[^]*?\n### /.exec(await readFile("README.md", "utf8"));
+  for (const [, name, path] of steps.matchAll(/\[(stripe[\w-]*\.ts)]\((.+?)\)/g)) await cp(path, join(copy, "src", name));
+  async function append(file, old, added) {
+    const text = await readFile(join(copy, file), "utf8");
+    assert.ok(text.includes(old), `${file} lacks ${old}`);
+    await writeFile(join(copy, file), text.replace(old, old + added));
+  }
+  for (const [, line, added] of steps.matchAll(/^ (.+)\n\+(.+)$/gm)) await append("demo/product.ts", line, `\n${added}`);
+  await append("src/stripe-shop.ts", "timeout: 8000", `, ...(${JSON.stringify(address)} as const)`);
+  return copy;
+}
+
+test("with the Stripe recipe copied in, the demo takes payments, and books their refunds and disputes", async (t) => {
+  const { stripe, address, intents } = await fakeStripe(t, read);
+  const copy = await copyWithStripe(t, address);
+  await promisify(execFile)("npm", ["run", "check"], { cwd: copy }).catch(({ stdout }) => assert.fail(stdout));
+  const secret = "whsec_test";
+  const { output, url, call, overview } = await startDemo(t, copy, { STRIPE_SECRET_KEY: "sk_test_fake", STRIPE_WEBHOOK_SECRET: secret, CARD: "cus_1/pm_good" });
+  assert.deepEqual(intents.map(({ amount, currency, customer }) => `${amount} ${currency} ${customer}`), ["1000 usd cus_1", "1600 usd cus_1", "2200 usd cus_1"]);
+  const ballast = new Ballast({ url: /(http:\S+)\/console/.exec(output)[1] });
+  t.after(() => ballast.close());
+
+  function post(event, signedWith = secret) {
+    const payload = JSON.stringify(event);
+    const headers = { "Content-Type": "application/json", "Stripe-Signature": stripe.webhooks.generateTestHeaderString({ payload, secret: signedWith }) };
+    return fetch(`${url}/stripe/events`, { method: "POST", headers, body: payload });
+  }
+  let balance = 1200;
+  /** Delivers each event twice, and returns how the balance has changed since the last delivery. */
+  async function deliver(events) {
+    const before = balance;
+    for (const event of [...events, ...events]) assert.equal((await post(event)).status, 200, event.type);
+    balance = Number((await overview()).balance);
+    return balance - before;
+  }
+  function lastPayment() {
+    const payment = new Payment(intents[0].id.replace("pi_", ""));
+    Object.assign(payment.charge, { amount: intents[0].amount, metadata: intents[0].metadata });
+    return payment;
+  }
+  async function buyWith(card) {
+    await ballast.setLabels("ada", { labels: { card: `cus_1/${card}` } });
+    return (await call("POST", "/billing/packs", { pack: "small", order: (await overview()).purchase.order })).status;
+  }
+
+  await ballast.debit("ada", String((await overview()).balance - 200));
+  await until(async () => (await overview()).balance === String(balance)); // auto-recharge
+  assert.equal(await deliver(lastPayment().refund(500)), -500);
+  assert.equal(await buyWith("pm_declined"), 402);
+
+  assert.equal(await buyWith("pm_500"), 503); // the card is charged, but the answer is an error
+  const paid = { id: "evt_paid", object: "event", type: "payment_intent.succeeded", data: { object: intents[0] } };
+  assert.equal((await post(paid, "whsec_other")).status, 401);
+  assert.equal(await deliver([paid]), 1000);
+  assert.equal(await deliver(lastPayment().refund(1000)), -1000);
+
+  assert.equal(await buyWith("pm_500"), 503);
+  const disputed = lastPayment();
+  assert.equal(await deliver(disputed.dispute(1000)), 0); // the dispute overtakes its payment's event
+  assert.equal(await buyWith("pm_good"), 403);
+  await until(async () => !(await overview()).plan.active);
+  assert.equal(await deliver(disputed.win(1)), 1000);
 });

@@ -13,15 +13,17 @@ export const { stripeProcessor } = await import(`data:text/javascript,${encodeUR
 
 const failure = (status, type, more) => [status, { error: { type, message: "It failed.", ...more } }];
 
-export async function fakeStripe(t) {
+/** `readRecord` answers the reads of charges, refunds and disputes. */
+export async function fakeStripe(t, readRecord) {
   const intents = [];
   const [firstAnswers, outcomes] = [new Map(), new Map()];
 
   function create(fields) {
     if (Number(fields.amount) < 50) return failure(400, "invalid_request_error", { code: "amount_too_small" });
     const intent = (status) => {
-      const [amount, metadata] = [Number(fields.amount), { ballast_top_up: fields["metadata[ballast_top_up]"] }];
-      intents.unshift({ ...fields, id: `pi_${intents.length + 1}`, amount, status, metadata });
+      const keys = Object.keys(fields).flatMap((field) => /^metadata\[(.+)]$/.exec(field)?.[1] ?? []);
+      const metadata = Object.fromEntries(keys.map((key) => [key, fields[`metadata[${key}]`]]));
+      intents.unshift({ ...fields, id: `pi_${intents.length + 1}`, object: "payment_intent", amount: Number(fields.amount), status, metadata });
       return intents[0];
     };
     const cardError = (status) => failure(402, "card_error", { payment_intent: intent(status) });
@@ -69,6 +71,8 @@ export async function fakeStripe(t) {
     const key = request.headers["idempotency-key"];
     let answer = firstAnswers.get(key);
     if (answer) response.setHeader("Idempotent-Replayed", "true");
+    else if (readRecord && !pathname.startsWith("/v1/payment_intents")) answer = [200, readRecord({ pathname, searchParams })];
+    else if (/^\/v1\/payment_intents\/\w+$/.test(pathname)) answer = [200, intents.find(({ id }) => pathname.endsWith(`/${id}`))];
     else if (pathname.startsWith("/v1/charges/")) answer = [200, { outcome: outcomes.get(pathname.split("/").at(-1)) }];
     else if (request.method === "GET") answer = list(fields);
     else if (pathname.endsWith("/cancel")) answer = cancel(pathname.split("/").at(-2));
@@ -76,5 +80,6 @@ export async function fakeStripe(t) {
     response.writeHead(answer[0], { "Content-Type": "application/json" }).end(JSON.stringify(answer[1]));
   });
   const { hostname: host, port } = new URL(url);
-  return { intents, stripe: new Stripe("sk_test_fake", { protocol: "http", host, port, maxNetworkRetries: 0, telemetry: false }) };
+  const address = { protocol: "http", host, port, telemetry: false };
+  return { intents, address, stripe: new Stripe("sk_test_fake", { ...address, maxNetworkRetries: 0 }) };
 }

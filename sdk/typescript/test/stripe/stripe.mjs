@@ -21,7 +21,7 @@ function list(isWanted, after) {
   return { object: "list", data: rest.slice(0, 2), has_more: rest.length > 2 };
 }
 
-function read({ pathname, searchParams: query }) {
+export function read({ pathname, searchParams: query }) {
   const [, , kind, id, part] = pathname.split("/");
   const find = (id) => objects.find((object) => object.id === id);
   if (part === "lines") return find(id).lines;

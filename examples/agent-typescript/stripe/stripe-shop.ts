@@ -1,0 +1,64 @@
+// Takes the place of demo/cards.ts. The README says how to copy it into `src`, with the Stripe recipe.
+import express, { Router } from "express";
+import Stripe from "stripe";
+import { currency } from "./catalog.ts";
+import { HttpError } from "./input.ts";
+import { finishPurchase } from "./packs.ts";
+import { type Checkout, DeclineError, type Shop } from "./payments.ts";
+import { reviewPlan } from "./plan.ts";
+import { answerError, type Services } from "./server.ts";
+import { bookReturn } from "./stripe-returns.ts";
+import { stripeDecimals, stripeProcessor } from "./stripe.ts";
+
+// A charge and a cancel, each tried twice, must fit into the top-up worker's deadline of 37 seconds.
+const stripe = new Stripe(process.env.STRIPE_SECRET_KEY!, { timeout: 8000, maxNetworkRetries: 1 });
+
+/** A card is `cus_.../pm_...`, and an account keeps its `cus_...` for good. */
+export function stripeCards(ballast: Shop["ballast"]) {
+  const checkout: Checkout = async ({ account, key, card, price }) => {
+    const [customer, payment_method] = card.split("/");
+    const money = { amount: Math.round(Number(price) * 10 ** stripeDecimals[currency]!), currency: currency.toLowerCase() };
+    const payment = { ...money, customer, payment_method, confirm: true, off_session: true, metadata: { account, key } };
+    const { id, status } = await stripe.paymentIntents.create(payment, { idempotencyKey: key }).catch((error: unknown) => {
+      const isDecline = error instanceof Stripe.errors.StripeError && (error.rawType === "card_error" || error.code === "resource_missing");
+      throw isDecline ? new DeclineError() : error;
+    });
+    if (status !== "succeeded") throw new Error(`The payment ${id} is ${status}.`);
+    return id;
+  };
+
+  const findPayment: Shop["findPayment"] = async (account, key) => {
+    const [customer] = (await ballast.getAccount(account)).labels?.card?.split("/") ?? [];
+    if (!customer) return;
+    // Stripe's search can lag by an hour. Its lists do not.
+    for await (const { id, status, metadata } of stripe.paymentIntents.list({ customer, limit: 100 })) {
+      if (metadata.key === key && status === "succeeded") return id;
+      if (metadata.key === key && status === "processing") throw new Error(`The payment ${id} is ${status}.`);
+    }
+  };
+
+  return { checkout, findPayment, processor: stripeProcessor(stripe) };
+}
+
+/** Receives Stripe's webhooks. After an error, Stripe sends the event again. */
+export function stripeRoutes(services: Services) {
+  /** A refund or a dispute may overtake its payment's event, and needs the payment's grant. */
+  async function grantPayment({ data: { object } }: Stripe.Event) {
+    const intent = object.object === "payment_intent" ? object.id : "payment_intent" in object && object.payment_intent;
+    const account = typeof intent === "string" && (await stripe.paymentIntents.retrieve(intent)).metadata.account;
+    if (!account) return;
+    await finishPurchase(services, services.sendMail, account);
+    await reviewPlan(services, services.sendMail, account);
+  }
+
+  return Router()
+    .post("/events", express.raw({ type: "application/json" }), async (request, response) => {
+      const event = await stripe.webhooks
+        .constructEventAsync(request.body as Buffer, request.get("Stripe-Signature") ?? "", process.env.STRIPE_WEBHOOK_SECRET!)
+        .catch(() => Promise.reject(new HttpError(401, "The signature is wrong. Check STRIPE_WEBHOOK_SECRET.")));
+      const tellPerson = (problem: string) => console.error(problem); // make this alert a person
+      await grantPayment(event).finally(() => bookReturn(services.ballast, stripe, event, tellPerson)); // no other order may hold up a dispute
+      response.end();
+    })
+    .use(answerError);
+}
