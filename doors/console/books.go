@@ -51,9 +51,7 @@ func (v *pageRequest) readChoice() (_ *books, err error) {
 	if page.Ledger = page.Ledgers[max(chosen, 0)]; chosen < 0 {
 		page.Problem = "There is no ledger " + strconv.Quote(name) + ". Choose one from the list."
 	}
-	if _, err := period.Zone(page.ZoneName); err != nil {
-		page.Problem = "There is no time zone " + strconv.Quote(page.ZoneName) + ". Write it like Europe/Berlin."
-	}
+	page.Problem = cmp.Or(v.ZoneProblem, page.Problem)
 	if at := cmp.Or(v.r.FormValue("at"), v.r.FormValue("month")); at != "" {
 		if named, err := period.Parse(at, v.Now.Location()); err == nil {
 			page.Period = named

@@ -39,6 +39,8 @@ type breakdown struct {
 type usageLine struct {
 	Name, Link     string
 	Used, Refunded int64
+	// Account is set in a breakdown by subaccount.
+	Account string
 	// Reference is set in a breakdown by reference.
 	Reference *ballastv1.ReferenceTotal
 }
@@ -91,6 +93,7 @@ func linesByChild(entries filter, answer *ballastv1.GetUsageResponse) (lines []u
 	own := lineOf(entries.account+" itself", "", answer.GetSums())
 	for _, child := range answer.GetChildren() {
 		line := lineOf(child.GetAccount(), entries.Of(child.GetAccount()), child.GetSums())
+		line.Account = child.GetAccount()
 		own.Used, own.Refunded = own.Used-line.Used, own.Refunded-line.Refunded
 		lines = append(lines, line)
 	}

@@ -1,9 +1,13 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"html/template"
+	"regexp"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/ballastdb/ballast/client"
@@ -24,6 +28,8 @@ type calendar struct {
 	Now time.Time
 	// TestClock means that Now is the time of a test clock.
 	TestClock bool
+	// ZoneProblem is set if the address names a time zone that does not exist.
+	ZoneProblem string
 }
 
 // readCalendar takes the time zone from the address, or else from the browser, or else UTC.
@@ -34,14 +40,26 @@ func (v *pageRequest) readCalendar() {
 		v.Now = v.Clock()
 	}
 	name := v.r.FormValue("zone")
-	if cookie, err := v.r.Cookie(zoneCookie); name == "" && err == nil {
-		name = cookie.Value
+	zone := findZone(name)
+	if zone == nil && name != "" {
+		v.ZoneProblem = "There is no time zone " + strconv.Quote(name) + ". Write it like Europe/Berlin."
 	}
-	zone, err := period.Zone(name)
-	if err != nil {
-		zone = time.UTC
+	if cookie, err := v.r.Cookie(zoneCookie); zone == nil && err == nil {
+		zone = findZone(cookie.Value)
 	}
-	v.Now = v.Now.In(zone)
+	v.Now = v.Now.In(cmp.Or(zone, time.UTC))
+}
+
+var wordStart = regexp.MustCompile(`(^|[/_-])[a-z]`)
+
+// findZone returns nil if there is no such zone. Most names may be in any letter case.
+func findZone(name string) *time.Location {
+	for _, spelling := range []string{name, wordStart.ReplaceAllStringFunc(strings.ToLower(name), strings.ToUpper), strings.ToUpper(name)} {
+		if zone, err := period.Zone(spelling); err == nil && name != "" {
+			return zone
+		}
+	}
+	return nil
 }
 
 // Zone returns the name of the time zone.

@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -40,7 +42,7 @@ func (v *pageRequest) cluster() error {
 	ctx, cancel := context.WithTimeout(v.ctx, statusTime)
 	defer cancel()
 	at := v.Clock()
-	page := &cluster{At: at.UnixNano(), Cluster: survey.Of(v.client.Operator().StatusOfAll(ctx), why)}
+	page := &cluster{At: at.UnixNano(), Cluster: v.askMembers(ctx)}
 	// A silent member may have used up the time.
 	ctx, cancel = context.WithTimeout(v.ctx, statusTime)
 	defer cancel()
@@ -52,6 +54,28 @@ func (v *pageRequest) cluster() error {
 		page.Certificates = v.certificatesOf(ctx, page.Members)
 	}
 	return v.render(http.StatusOK, "cluster", "Cluster", page)
+}
+
+// askMembers surveys the cluster. With TLS and without a leader, no member answers a session, so no
+// answer names the members. This member's own list then does.
+func (v *pageRequest) askMembers(ctx context.Context) *survey.Cluster {
+	answers := v.client.Operator().StatusOfAll(ctx)
+	if survey.Newest(answers) != nil || v.Members == nil {
+		return survey.Of(answers, why)
+	}
+	members := v.Members()
+	known := len(answers)
+	for _, m := range members {
+		if !slices.ContainsFunc(answers, func(a client.MemberStatus) bool { return a.Endpoint == m.GetClientAddress() }) {
+			answers = append(answers, client.MemberStatus{Endpoint: m.GetClientAddress()})
+		}
+	}
+	var wg sync.WaitGroup
+	for i := known; i < len(answers); i++ {
+		wg.Go(func() { answers[i].Status, answers[i].Err = v.client.Operator().Status(ctx, answers[i].Endpoint) })
+	}
+	wg.Wait()
+	return survey.Among(members, answers, why)
 }
 
 func (v *pageRequest) readCallers(ctx context.Context, leader string) (callers doctor.Callers, err error) {

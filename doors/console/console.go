@@ -50,6 +50,8 @@ type Config struct {
 	TakeLink func(ctx context.Context, member, code string) (token string, err error)
 	// Clock returns the time of day, for pages and for the expiry of links.
 	Clock func() time.Time
+	// Members returns the cluster's members as far as this member knows them. May be nil.
+	Members func() []*ballastv1.Member
 	// Certificate returns what the member at a client address presents. It is nil without TLS.
 	Certificate func(ctx context.Context, address string) (*ballastv1.Certificate, error)
 	// ExpiringTokens returns the tokens that expire soon. A session may not list tokens, but any

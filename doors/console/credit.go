@@ -138,6 +138,11 @@ func hasZeroCap(account *ballastv1.Account) bool {
 // Full reports whether the cap leaves no room.
 func (b budget) Full() bool { return b.Used >= b.Allowed }
 
+// OutOfBudget reports whether a cap for all codes is used up. A cap of 0 has a tag of its own.
+func (c credit) OutOfBudget() bool {
+	return slices.ContainsFunc(c.Budgets, func(b budget) bool { return b.Full() && !b.Blocks() && len(b.Only) == 0 })
+}
+
 // Percent returns the share that is used. It is 100 only if there is no room.
 func (b budget) Percent() int {
 	if b.Full() {

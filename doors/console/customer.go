@@ -16,17 +16,18 @@ type customer struct {
 	calendar
 	credit
 	history
+	// mentioned has the subaccounts that the page's lists name.
+	mentioned
 	Account *ballastv1.Account
 	// Asset is what its ledger counts, such as EUR.
 	Asset string
-	// Acts means that the page offers actions.
-	Acts bool
+	// Acts means that the page offers actions. Refunds means that it offers refunds, which go to
+	// the account that pays, even if this one is closed.
+	Acts, Refunds bool
 	// Found is what led here, if the user did not search for the account's id.
 	Found *matches
-	// Namesakes is set if the user may have meant another account.
-	Namesakes *namesakes
-	Done      *receipt
-	Usage     *usage
+	Done  *receipt
+	Usage *usage
 	// TopUps is nil if the account that pays has never had a policy, and is not paused.
 	TopUps *topUps
 	Codes  client.Codes
@@ -53,6 +54,7 @@ func (v *pageRequest) customer(account *ballastv1.Account, found *matches) (err 
 	if page.credit, err = v.readCredit(account); err != nil {
 		return err
 	}
+	page.Refunds = v.Writer != "" && !account.GetSystem() && !page.Payer().GetClosed()
 	if err := v.readHolds(page); err != nil {
 		return err
 	}
@@ -71,9 +73,28 @@ func (v *pageRequest) customer(account *ballastv1.Account, found *matches) (err 
 	if !account.GetSystem() {
 		page.Usage = v.readUsage(page)
 	}
-	page.Namesakes = v.findNamesakes(account.GetId())
+	page.mentioned = v.readMentioned(page.subaccounts())
 	v.readFoundTotals(found)
 	return v.render(http.StatusOK, "customer", cmp.Or(nameOf(account), account.GetId()), page)
+}
+
+// subaccounts returns the accounts that have spent in the page's lists.
+func (c *customer) subaccounts() (ids []string) {
+	for _, r := range c.Rows {
+		ids = append(ids, r.Spender)
+	}
+	if c.Usage == nil {
+		return ids
+	}
+	for _, spender := range c.Usage.Spenders {
+		ids = append(ids, spender.GetAccount())
+	}
+	if b := c.Usage.Breakdown; b != nil {
+		for _, line := range b.Lines {
+			ids = append(ids, line.Account)
+		}
+	}
+	return ids
 }
 
 func (v *pageRequest) readHolds(page *customer) error {

@@ -33,6 +33,8 @@ type figures struct {
 
 // line is a balance, a movement, or the part of a movement that has one code.
 type line struct {
+	// OnlyInColumns means that the line moves credit between paid and free, and changes no total.
+	OnlyInColumns bool
 	// Sign is set only for a movement.
 	Sign, Name, Meaning string
 	Paid, Free, Total   string
@@ -50,7 +52,6 @@ type movement struct {
 	always bool
 }
 
-// Transfers between customers cancel out, so they are not among the movements.
 var (
 	opening   = movement{"", "Opening balance", "all customers' balances at the start", (*ballastv1.Sums).GetOpening, true}
 	movements = []movement{
@@ -61,9 +62,16 @@ var (
 		{"+", "Refunded", "charges that were given back", (*ballastv1.Sums).GetRefunded, true},
 		{"−", "Expired", "what was left of grants at their end", (*ballastv1.Sums).GetExpired, true},
 		{"−", "Revoked", "payouts, chargebacks, and other credit that was taken back", (*ballastv1.Sums).GetRevoked, false},
+		{"+", "Transferred", "free credit that became paid credit, as in a transfer", transferred, false},
 	}
 	closing = movement{"", "Closing balance", "all customers' balances at the end", (*ballastv1.Sums).GetClosing, true}
 )
+
+// transferred is 0 for all credit together, because transfers between customers cancel out. But
+// free credit that one customer sends arrives as paid credit.
+func transferred(s *ballastv1.Sums) int64 {
+	return s.GetTransferredIn() - s.GetOpeningBalances() - s.GetTransferredOut()
+}
 
 func (v *pageRequest) readFigures(page *books) (*figures, error) {
 	stream, err := v.client.ExportReport(v.ctx, "", &ballastv1.ExportReportRequest{
@@ -98,7 +106,9 @@ func (v *pageRequest) readFigures(page *books) (*figures, error) {
 }
 
 // Headline returns the lines that add up to the closing balance.
-func (f *figures) Headline() []line { return f.Lines[:len(f.Lines)-1] }
+func (f *figures) Headline() []line {
+	return slices.DeleteFunc(slices.Clone(f.Lines[:len(f.Lines)-1]), func(l line) bool { return l.OnlyInColumns })
+}
 
 // Have returns the sum of the customers' cash and grants at the close, in minor units.
 func (f *figures) Have() int64 { return f.Totals.GetSums().GetClosing() + f.Debt() }
@@ -120,11 +130,15 @@ func (f *figures) line(name string, total, free int64) line {
 
 func (f *figures) addLines() {
 	for _, m := range slices.Concat([]movement{opening}, movements, []movement{closing}) {
-		if total := m.of(f.Totals.GetSums()); total != 0 || m.always {
-			l := f.line(m.name, total, m.of(f.Totals.GetFree()))
-			l.Sign, l.Meaning, l.Codes = m.sign, m.meaning, f.byCode(m)
-			f.Lines = append(f.Lines, l)
+		total, free := m.of(f.Totals.GetSums()), m.of(f.Totals.GetFree())
+		if total == 0 && free == 0 && !m.always {
+			continue
 		}
+		l := f.line(m.name, total, free)
+		if l.Sign, l.Meaning, l.OnlyInColumns = m.sign, m.meaning, total == 0 && !m.always; !l.OnlyInColumns {
+			l.Codes = f.byCode(m)
+		}
+		f.Lines = append(f.Lines, l)
 	}
 }
 

@@ -37,6 +37,8 @@ type history struct {
 	Expired bool
 	// Total is set if the filter's text is a reference with charges or refunds.
 	Total *referenceTotal
+	// WholeTotal is that of the account that pays, if Total is only a subaccount's part of it.
+	WholeTotal *referenceTotal
 
 	// searchedOn means that newer events were searched for this page, and none matched.
 	searchedOn bool

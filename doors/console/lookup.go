@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/opid"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -34,17 +36,17 @@ type referenceTotal struct {
 	// Link leads to the entries, and InAll to the total without the page's dates. Either may be
 	// empty.
 	Link, InAll string
-	// Acts means that the page offers the refund of the reference.
-	Acts bool
+	// RefundTo is the account that has paid, if the page offers the refund of the reference.
+	RefundTo string
 }
 
 // Refund returns the address of the form that refunds the reference, or "". A total of some days
 // has none, because the refund covers all time.
 func (t referenceTotal) Refund() string {
-	if !t.Acts || t.InAll != "" || t.Net() <= 0 {
+	if t.RefundTo == "" || t.InAll != "" || t.Net() <= 0 {
 		return ""
 	}
-	return address(Path+refundReferenceAction, "account", t.Account, "reference", t.GetReference())
+	return address(Path+refundReferenceAction, "account", t.RefundTo, "reference", t.GetReference())
 }
 
 // Net returns what was used, less refunds, in minor units.
@@ -70,7 +72,7 @@ func (v *pageRequest) lookUp(page *customer) error {
 		candidates = found.Entries
 	}
 	if slices.ContainsFunc(candidates, hasReference) && !page.Account.GetSystem() {
-		page.Total = v.readTotal(*f, page.Acts)
+		v.readTotalsOfText(page)
 	}
 	wasRefused := slices.ContainsFunc(found.Refusals, func(r *ballastv1.Refusal) bool { return activity.AccountOfRefusal(r) == f.account })
 	if len(own) == 0 && !wasRefused && page.Total == nil {
@@ -104,18 +106,33 @@ func concerns(e *ballastv1.Entry, account string) bool {
 	return e.GetDebitAccount() == account || e.GetCreditAccount() == account || slices.Contains(e.GetSpenders(), account)
 }
 
+// readTotalsOfText reads the total of the filter's text. A run may have charges of several
+// subaccounts, so its refund is always that of the account that pays.
+func (v *pageRequest) readTotalsOfText(page *customer) {
+	if page.Total = v.readTotal(page.Filter); page.Total == nil {
+		return
+	}
+	refundable, ofPayer := page.Total, page.Filter
+	if ofPayer.account = page.Payer().GetId(); len(page.Ancestors) > 0 {
+		if whole := v.readTotal(ofPayer); whole != nil && !proto.Equal(whole.ReferenceTotal, page.Total.ReferenceTotal) {
+			whole.Link, page.Total.Link = ofPayer.address(), page.Filter.address()
+			refundable, page.WholeTotal = whole, whole
+		}
+	}
+	if page.Refunds {
+		refundable.RefundTo = ofPayer.account
+	}
+}
+
 // readTotal returns the total of the filter's text in its days, or nil if it has no charge or
 // refund.
-func (v *pageRequest) readTotal(f filter, acts bool) *referenceTotal {
+func (v *pageRequest) readTotal(f filter) *referenceTotal {
 	answer, err := v.client.ReferenceTotal(v.ctx, f.account, f.Text, f.wirePeriod(), v.read()...)
 	v.omit("The total of the reference", err)
 	if answer.GetTotal().GetCharges() == 0 && answer.GetTotal().GetRefunded() == 0 {
 		return nil
 	}
-	total := &referenceTotal{
-		calendar: v.calendar, Account: f.account, Head: answer.GetHead(), ReferenceTotal: answer.GetTotal(),
-		Acts: acts,
-	}
+	total := &referenceTotal{calendar: v.calendar, Account: f.account, Head: answer.GetHead(), ReferenceTotal: answer.GetTotal()}
 	if f.Dated() {
 		total.InAll = f.Undated()
 	}
@@ -133,9 +150,11 @@ func (v *pageRequest) readFoundTotals(found *matches) {
 	v.omit("The total of the reference", err)
 	found.MoreTotals = len(payers) > activity.MaxTotals
 	for _, total := range totals {
-		link := filter{account: total.Account, Text: found.Query}.address()
-		acts := found.Acts && !found.closed[total.Account]
-		found.Totals = append(found.Totals, referenceTotal{calendar: v.calendar, Total: total, Link: link, Acts: acts})
+		shown := referenceTotal{calendar: v.calendar, Total: total, Link: filter{account: total.Account, Text: found.Query}.address()}
+		if found.Acts && !found.isClosed(total.Account) {
+			shown.RefundTo = total.Account
+		}
+		found.Totals = append(found.Totals, shown)
 	}
 }
 

@@ -39,6 +39,15 @@ type spender struct {
 	Spent        int64
 }
 
+// Unlisted returns what the selected customers without a row have spent, in minor units.
+func (r *ranking) Unlisted() int64 {
+	rest := r.Total
+	for _, s := range r.Spenders {
+		rest -= s.Spent
+	}
+	return rest
+}
+
 func spent(sums *ballastv1.Sums) int64 { return sums.GetUsed() - sums.GetRefunded() }
 
 // spenders serves the first page with a ranking.

@@ -74,14 +74,14 @@ func (v *pageRequest) readRevenue(page *books) (*revenue, error) {
 }
 
 // journal sends the file of ballast report --journal.
-func (v *pageRequest) journal() error { return v.sendJournal(report.JournalOptions{}) }
+func (v *pageRequest) journal() error { return v.sendJournal("-journal.csv", report.JournalOptions{}) }
 
 func (v *pageRequest) roundedJournal() error {
-	return v.sendJournal(report.JournalOptions{Rounded: true})
+	return v.sendJournal("-journal-rounded.csv", report.JournalOptions{Rounded: true})
 }
 
-func (v *pageRequest) sendJournal(options report.JournalOptions) error {
-	return v.sendFile("journal", "-journal.csv", csvType, func(page *books, to io.Writer) error {
+func (v *pageRequest) sendJournal(suffix string, options report.JournalOptions) error {
+	return v.sendFile("journal", suffix, csvType, func(page *books, to io.Writer) error {
 		r, err := v.askRevenue(page)
 		if err != nil {
 			return err

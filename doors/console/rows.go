@@ -174,8 +174,8 @@ func (r *row) ShownReference() string {
 	switch {
 	case r.Signature() != nil:
 		return ofHold
-	case r.Grant != "":
-		return r.Reference
+	case r.Grant != "", r.Entry.GetHeldBack() != nil, r.Entry.GetKind() == ballastv1.EntryKind_ENTRY_KIND_CAP_REFUSED:
+		return r.Reference // a grant has its name, and no caller chose the other ids
 	}
 	return cmp.Or(r.Reference, ofHold, readable(r.Operation))
 }

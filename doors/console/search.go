@@ -3,6 +3,7 @@ package console
 import (
 	"errors"
 	"net/http"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -26,7 +27,14 @@ const refills = 10
 // matches is what a search has found.
 type matches struct {
 	calendar
+	// mentioned has the accounts of Entries, and those that have paid them.
+	mentioned
 	Query string
+	// Exact is the account whose id is the query, if the user has typed it.
+	Exact *ballastv1.Account
+	// Others are the accounts that match beside Exact and the entries. It is nil unless the user
+	// has typed the query.
+	Others *matches
 	// Entries and Refusals have that id, reference or number.
 	Entries  []*ballastv1.Entry
 	Refusals []*ballastv1.Refusal
@@ -65,13 +73,13 @@ type matches struct {
 	payers []string
 	// outside has the charges that belong to a hold with the reference, but not to its total.
 	outside map[uint64]bool
-	// closed has the accounts that cannot get a refund.
-	closed map[string]bool
+	// refunded has what was refunded of each charge, in minor units.
+	refunded map[uint64]int64
 }
 
 // search finds an account by its id, an operation id, a reference, or an entry number such as #17.
-// If exactly one account matches, it shows that customer's page. If none does, it lists those with
-// the text in a label, or with a similar id. Without a text, it shows the first page.
+// If all matches are of one account, it shows that customer's page. Otherwise it lists them, and
+// the accounts with the text in a label or a similar id. Without a text, it shows the first page.
 func (v *pageRequest) search() error {
 	typed := v.r.FormValue("q")
 	v.query = strings.TrimSpace(typed)
@@ -94,13 +102,33 @@ func (v *pageRequest) search() error {
 		return v.showMatches(found, v.findAccounts(v.ctx, found))
 	}
 	account, err := v.client.Account(v.ctx, v.query, v.read()...)
-	if noAccount(err) {
-		account, err = v.find(found)
+	switch {
+	case err == nil && !v.wasTyped():
+		return v.customer(account, found)
+	case err == nil:
+		found.Exact = account
+	case !noAccount(err):
+		return err
 	}
-	if err != nil || account == nil {
-		return v.showMatches(found, err)
+	if account, err = v.find(found); err != nil {
+		return err
+	}
+	if v.wasTyped() && found.hasExactMatch() {
+		found.Others = v.findOthers(found.Query)
+	}
+	// An id is a surer match than a part of a name, so its page only points to the others.
+	if account == nil || found.Exact == nil && found.Others.firstBeside(account) != nil {
+		return v.showMatches(found, nil)
 	}
 	return v.customer(account, found)
+}
+
+// wasTyped reports whether the query comes from the search box. A link means only one account.
+func (v *pageRequest) wasTyped() bool { return v.r.Form.Has("typed") }
+
+// hasExactMatch reports whether the query is a whole id or reference.
+func (m *matches) hasExactMatch() bool {
+	return m.Exact != nil || len(m.Entries)+len(m.Refusals) > 0 && !entryNumber.MatchString(m.Query)
 }
 
 // showMatches sends the page of a search that has not led to one customer, unless it has failed.
@@ -128,11 +156,23 @@ func (v *pageRequest) showMatches(found *matches, err error) error {
 // allAccounts returns the accounts of all lists.
 func (m *matches) allAccounts() []*ballastv1.Account {
 	all := slices.Concat(m.Labelled, m.Accounts)
+	if m.Exact != nil {
+		all = append(all, m.Exact)
+	}
+	if m.Others != nil {
+		all = append(all, m.Others.allAccounts()...)
+	}
 	for _, word := range m.ByWord {
 		all = append(all, word.Accounts...)
 	}
 	return all
 }
+
+// ListsAccounts reports whether the page has a table of accounts.
+func (m *matches) ListsAccounts() bool { return len(m.allAccounts()) > 0 }
+
+// ExactAsList returns Exact for a table of accounts.
+func (m *matches) ExactAsList() []*ballastv1.Account { return []*ballastv1.Account{m.Exact} }
 
 // isEmpty reports whether nothing matches. Accounts with a similar id are no matches.
 func (m *matches) isEmpty() bool {
@@ -144,7 +184,8 @@ func noAccount(err error) bool {
 	return errors.Is(err, client.ErrUnknownAccount) || errors.Is(err, client.ErrInvalid)
 }
 
-// find searches for entries and refusals. It returns their account if they all have the same.
+// find searches for entries and refusals. It returns their account if they all have the same, and
+// no other account has the query as its id.
 func (v *pageRequest) find(found *matches) (*ballastv1.Account, error) {
 	if err := v.findEntries(found); err != nil {
 		return nil, err
@@ -162,9 +203,12 @@ func (v *pageRequest) find(found *matches) (*ballastv1.Account, error) {
 	found.Entries = slices.DeleteFunc(joinCharges(found.Entries), func(e *ballastv1.Entry) bool {
 		return makesHold(e) && charged[e.GetHold().GetId()]
 	})
-	v.readClosed(found)
+	v.readDetails(found, found.Entries...)
 	found.Refusals = slices.DeleteFunc(found.Refusals, found.hasCharged)
 	var accounts []string
+	if found.Exact != nil {
+		accounts = append(accounts, found.Exact.GetId())
+	}
 	for _, e := range found.Entries {
 		accounts = append(accounts, activity.AccountOf(e))
 	}
@@ -176,9 +220,14 @@ func (v *pageRequest) find(found *matches) (*ballastv1.Account, error) {
 		if found.Numbered, err = v.entryWithNumber(found.Query); err != nil {
 			return nil, err
 		}
+		if found.Numbered != nil {
+			v.readDetails(found, found.Numbered)
+		}
 		return nil, v.findAccounts(v.ctx, found)
 	case len(accounts) > 1 || accounts[0] == "":
 		return nil, nil // the matches are shown instead
+	case found.Exact != nil:
+		return found.Exact, nil
 	}
 	account, err := v.client.Account(v.ctx, accounts[0], v.read()...)
 	if errors.Is(err, client.ErrUnknownAccount) {
@@ -223,20 +272,26 @@ func (v *pageRequest) findEntries(found *matches) error {
 	}
 	if answer.Next != "" {
 		found.More = address(customerPath, "q", found.Query, "page", answer.Next)
+		if found.Exact != nil { // a plain link would open that account
+			found.More += "&typed="
+		}
 	}
 	if !answer.HistoryBegins.IsZero() {
 		found.HistoryBegins = answer.HistoryBegins.UnixNano()
 	}
-	digits, numbered := strings.CutPrefix(found.Query, "#")
-	if !numbered {
+	number := entryNumber.FindStringSubmatch(found.Query)
+	if number == nil {
 		return nil
 	}
-	entry, err := v.entryWithNumber(strings.TrimSpace(digits))
+	entry, err := v.entryWithNumber(number[1])
 	if entry != nil {
 		found.Entries = append(found.Entries, entry)
 	}
 	return err
 }
+
+// entryNumber matches "#17", and "entry #17" as the pages write it.
+var entryNumber = regexp.MustCompile(`(?i)^(?:#|entry\s*#?)\s*(\d+)$`)
 
 // entryWithNumber returns nil if the text is not the number of an entry that can be shown.
 func (v *pageRequest) entryWithNumber(digits string) (*ballastv1.Entry, error) {
@@ -246,24 +301,41 @@ func (v *pageRequest) entryWithNumber(digits string) (*ballastv1.Entry, error) {
 	return nil, nil
 }
 
-// readClosed finds out which of the accounts that have paid are closed.
-func (v *pageRequest) readClosed(found *matches) {
-	payers := slices.Clone(found.payers)
-	for _, e := range found.Entries {
-		if payer := e.GetDebitAccount(); payer != "" && !activity.IsSystem(payer) {
-			payers = append(payers, payer)
+// readDetails reads the accounts of the entries that were found, and the refunds of their charges.
+func (v *pageRequest) readDetails(found *matches, entries ...*ballastv1.Entry) {
+	accounts := slices.Clone(found.payers)
+	found.refunded = map[uint64]int64{}
+	for _, e := range entries {
+		accounts = append(accounts, activity.AccountOf(e))
+		if isCharge(e, e.GetDebitAccount()) {
+			accounts = append(accounts, e.GetDebitAccount())
 		}
 	}
-	if !found.Acts || len(payers) == 0 {
-		return
-	}
-	answer, err := v.client.Accounts(v.ctx, slices.Compact(slices.Sorted(slices.Values(payers))), v.read()...)
-	v.omit("Which accounts are closed", err)
-	found.closed = map[string]bool{}
-	for _, account := range answer.GetAccounts() {
-		found.closed[account.GetId()] = account.GetClosed()
-	}
+	found.mentioned = v.readMentioned(accounts)
+	v.omit("The refunds of the charges", v.readRefundsOf(found, entries))
 }
+
+func (v *pageRequest) readRefundsOf(found *matches, entries []*ballastv1.Entry) error {
+	for _, e := range entries {
+		if !isCharge(e, e.GetDebitAccount()) {
+			continue
+		}
+		parts := []uint64{e.GetSequence()}
+		if activity.BeginsCharge(e) && e.GetExcess() != 0 { // joinCharges has added the next entry
+			parts = append(parts, e.GetSequence()+1)
+		}
+		for _, part := range parts {
+			_, refunded, err := v.client.LastReversal(v.ctx, part, v.read()...)
+			if err != nil {
+				return err
+			}
+			found.refunded[e.GetSequence()] += refunded
+		}
+	}
+	return nil
+}
+
+func (m *matches) isClosed(account string) bool { return m.mentioned[account].GetClosed() }
 
 // Owner returns the account that an entry is about.
 func (*matches) Owner(e *ballastv1.Entry) string { return activity.AccountOf(e) }
@@ -287,10 +359,21 @@ func (*matches) Link(e *ballastv1.Entry) string {
 
 // Refund returns the address of the form that refunds an entry, or "" if there can be no refund.
 func (m *matches) Refund(e *ballastv1.Entry) string {
-	if !isCharge(e, e.GetDebitAccount()) || m.closed[e.GetDebitAccount()] {
+	if !isCharge(e, e.GetDebitAccount()) || m.isClosed(e.GetDebitAccount()) || m.refunded[e.GetSequence()] >= e.GetAmount() {
 		return ""
 	}
 	return address(Path+"refund", "entry", strconv.FormatUint(e.GetSequence(), 10), "account", activity.AccountOf(e))
+}
+
+// Refunded returns the tag of a charge that was refunded, or "".
+func (m *matches) Refunded(e *ballastv1.Entry) string {
+	switch refunded := m.refunded[e.GetSequence()]; {
+	case refunded == 0:
+		return ""
+	case refunded < e.GetAmount():
+		return amountText(refunded, e.GetScale()) + " of it refunded"
+	}
+	return "Refunded"
 }
 
 // Outside reports whether a charge of a hold with the reference does not count in its total.

@@ -17,8 +17,8 @@ import (
 // wordsSearched is how many words of a query are searched one by one. Each looks at every account.
 const wordsSearched = 4
 
-// namesakesTime limits the search for namesakes, which delays a customer's page.
-const namesakesTime = time.Second
+// othersTime limits the search for other accounts, which delays the page of an exact match.
+const othersTime = time.Second
 
 // wordMatches has the first accounts that match one word of a query.
 type wordMatches struct {
@@ -33,7 +33,7 @@ func (v *pageRequest) findAccounts(ctx context.Context, found *matches) error {
 	return v.guess(ctx, found)
 }
 
-// findLabelled looks at every account, so it runs only if nothing else was found.
+// findLabelled looks at every account, so a link to a customer must not run it.
 func (v *pageRequest) findLabelled(ctx context.Context, found *matches) {
 	if skipped, _ := strconv.Atoi(v.r.FormValue("accounts")); skipped > 0 { // a later page of the accounts with a similar id
 		return
@@ -153,7 +153,38 @@ func (v *pageRequest) listAccounts(ctx context.Context, found *matches, filter c
 	return err
 }
 
-// namesakes are the other accounts that match the id of a customer.
+// findOthers returns the accounts that match a whole id or reference in another way. They must
+// match all of the query.
+func (v *pageRequest) findOthers(query string) *matches {
+	ctx, cancel := context.WithTimeout(v.ctx, othersTime)
+	defer cancel()
+	others := &matches{calendar: v.calendar, Query: query}
+	if err := v.findAccounts(ctx, others); err != nil {
+		others.LabelsProblem = why(err)
+	}
+	if others.ByWord = nil; others.Similar {
+		others.Accounts, others.More = nil, ""
+	}
+	isExact := func(account *ballastv1.Account) bool { return account.GetId() == query }
+	others.Accounts, others.Labelled = slices.DeleteFunc(others.Accounts, isExact), slices.DeleteFunc(others.Labelled, isExact)
+	return others
+}
+
+// firstBeside returns the first match that is neither an account, nor its parent or child. m may be
+// nil.
+func (m *matches) firstBeside(account *ballastv1.Account) *ballastv1.Account {
+	if m == nil {
+		return nil
+	}
+	for _, other := range m.allAccounts() {
+		if id := other.GetId(); id != account.GetId() && id != account.GetParent() && other.GetParent() != account.GetId() {
+			return other
+		}
+	}
+	return nil
+}
+
+// namesakes are the other accounts that match the text which has led to a customer.
 type namesakes struct {
 	// First is nil if the search has found none before it failed.
 	First *ballastv1.Account
@@ -161,25 +192,12 @@ type namesakes struct {
 	List string
 }
 
-// findNamesakes returns nil if the user cannot have meant another account. It looks at every
-// account, so it searches only if the user may have typed a name: an id of letters, and no link.
-func (v *pageRequest) findNamesakes(id string) *namesakes {
-	isName := !strings.ContainsFunc(id, func(r rune) bool { return !unicode.IsLetter(r) && r != ' ' })
-	if !isName || v.query != id || !v.r.Form.Has("typed") {
+// Namesakes returns nil if the user cannot have meant another account.
+func (c *customer) Namesakes() *namesakes {
+	others := c.Found.Others
+	first := others.firstBeside(c.Account)
+	if first == nil && (others == nil || others.LabelsProblem == "") {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(v.ctx, namesakesTime)
-	defer cancel()
-	found, others := &matches{Query: id}, &namesakes{List: address(customerPath, "q", id, "accounts", "0")}
-	err := v.findAccounts(ctx, found)
-	for _, account := range found.allAccounts() {
-		if account.GetId() != id && account.GetParent() != id {
-			others.First = account
-			return others
-		}
-	}
-	if err != nil || found.LabelsProblem != "" {
-		return others
-	}
-	return nil
+	return &namesakes{first, address(customerPath, "q", others.Query, "accounts", "0")}
 }

@@ -133,12 +133,15 @@ func (s *selection) AccountsTab() string {
 	return (&url.URL{Path: customerPath, RawQuery: fields.Encode()}).String()
 }
 
-// RankingTab returns the address of the same selection as a ranking. That of the first page has all
-// customers, because a closed one may have spent the most.
+// RankingTab returns the address of the same selection as a ranking. It drops the status open,
+// which the first page has preset, because a closed customer may have spent the most.
 func (s *selection) RankingTab() string {
-	ranked := selection{Fields: s.asked}
-	if s.IsOpenCustomers() {
-		ranked.Fields = url.Values{}
+	ranked := selection{Fields: maps.Clone(s.asked)}
+	switch {
+	case s.IsOpenCustomers():
+		clear(ranked.Fields)
+	case s.Fields.Get("status") == openCustomers.Get("status"):
+		ranked.Fields.Del("status")
 	}
 	return ranked.replacing("top", []string{strconv.Itoa(accountsShown)})
 }

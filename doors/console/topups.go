@@ -23,6 +23,8 @@ const (
 type topUps struct {
 	*ballastv1.GetTopUpPolicyResponse
 	calendar calendar
+	// Payer is the account whose card is charged.
+	Payer *ballastv1.Account
 	// Open is the open top-up, or nil.
 	Open *ballastv1.TopUpRecord
 	// Decline is the last of the declines in a row. It is nil if there is none, or if it was not
@@ -39,7 +41,7 @@ func (v *pageRequest) readTopUps(page *customer) error {
 	case err != nil:
 		return err
 	}
-	page.TopUps = &topUps{GetTopUpPolicyResponse: policy, calendar: v.calendar}
+	page.TopUps = &topUps{GetTopUpPolicyResponse: policy, calendar: v.calendar, Payer: page.Payer()}
 	if policy.GetDeclines() > 0 {
 		page.TopUps.Decline = v.lastDecline(payer)
 	}
@@ -140,7 +142,7 @@ var nextTries = map[ballastv1.TopUpObstacle]string{
 	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_UNSPECIFIED: "when spending takes the account below the threshold",
 	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_UNUSED:      "when the customer spends again",
 	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_FROZEN:      "when the account is unfrozen",
-	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_SOURCE:      "when its source account is unfrozen, and the customer spends again",
+	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_SOURCE:      "when its source account may pay again, and the customer spends",
 	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_DEBT:        "when three top-ups would pay the debt, and the customer spends again",
 	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_CEILING:     "when the amount fits below the account's ceiling",
 	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_GRANTS:      "when the account has room for another grant",
@@ -167,10 +169,14 @@ func (t *topUps) NextTry() string {
 		return "when the top-ups are switched on and resumed"
 	case t.GetPaused():
 		return "when the policy is resumed"
+	case t.GetFinalDecline() && t.GetPolicy().GetOff():
+		return "when the top-ups are switched on with another card"
 	case t.GetFinalDecline():
 		return "when the customer gives another card"
 	case t.GetPolicy().GetOff():
 		return "when the top-ups are switched on"
+	case obstacle == ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_FROZEN && t.Payer.GetSuspended():
+		return "when the suspension ends"
 	case obstacle == ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_BACK_OFF:
 		return when
 	case t.calendar.Past(at):
@@ -178,6 +184,17 @@ func (t *topUps) NextTry() string {
 	default:
 		return nextTries[obstacle] + ", but not before " + when
 	}
+}
+
+// AtLimit reports whether one of the policy's limits holds a top-up back.
+func (t *topUps) AtLimit() bool {
+	obstacle := t.GetHeldBack()
+	return obstacle == ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_COUNT_CAP || obstacle == ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_SUM_CAP
+}
+
+// OwesTooMuch reports whether the debt holds a top-up back.
+func (t *topUps) OwesTooMuch() bool {
+	return t.GetHeldBack() == ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_DEBT
 }
 
 // CardTests returns why the account waits although its card has had no decline, or "".

@@ -13,6 +13,7 @@ import (
 var (
 	cardPolicy = client.TopUpPolicy{Threshold: 20000, Amount: 2000, Payment: "card-<1>", MaxCount: 99, CountWindow: time.Hour}
 	declined   = client.Settlement{Outcome: ballastv1.TopUpOutcome_TOP_UP_OUTCOME_DECLINED}
+	paidTopUp  = client.Settlement{Outcome: ballastv1.TopUpOutcome_TOP_UP_OUTCOME_SUCCEEDED}
 )
 
 func (s *site) openTopUp(account string) string {

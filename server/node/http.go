@@ -19,6 +19,7 @@ import (
 	"github.com/ballastdb/ballast/internal/tlsauth"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/access"
+	"github.com/ballastdb/ballast/server/cluster"
 )
 
 // serveHTTP serves the HTTP API with JSON and the pages of the console. It does so by calls to this
@@ -40,7 +41,7 @@ func (ds *doors) serveHTTP(on net.Listener, watchTurns *fair.Pool) {
 	}}
 	pages := console.Config{
 		Client: server.Client, Caller: cfg.Caller, Clock: ds.timeOfDay,
-		Member: ds.dir.Identity().Name, Links: &ds.links, TakeLink: ds.takeLink, ExpiringTokens: ds.expiringTokens,
+		Member: ds.dir.Identity().Name, Links: &ds.links, TakeLink: ds.takeLink, ExpiringTokens: ds.expiringTokens, Members: ds.members,
 	}
 	if ds.TLS != nil {
 		pages.Certificate, pages.Describe = ds.certificateAt, ds.parts.tokens.Describe
@@ -75,6 +76,25 @@ func (ds *doors) otherHTTPAddresses() []string {
 		return nil
 	}
 	return ds.monitoring.leadership.fitness.HTTPAddresses()
+}
+
+// members returns the names, roles and client addresses in this member's newest configuration.
+func (ds *doors) members() (list []*ballastv1.Member) {
+	if !ds.starting.Ended() {
+		return nil
+	}
+	configuration, _, err := cluster.Latest(ds.raft)
+	if err != nil {
+		return nil
+	}
+	for _, s := range configuration.Servers {
+		m := &ballastv1.Member{Id: string(s.ID), Name: cluster.Name(s.ID), ClientAddress: cluster.KnownMember(ds.machine, s).ClientAddress}
+		if s.Suffrage == raft.Voter {
+			m.Role = ballastv1.Role_ROLE_VOTER
+		}
+		list = append(list, m)
+	}
+	return list
 }
 
 // expiringTokens returns the tokens that this member's metrics report.

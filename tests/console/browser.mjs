@@ -8,6 +8,7 @@ import { outageCases } from "./outage.mjs";
 import { pictures } from "./pictures.mjs";
 import { browser, button, context, follow, given, home, link, order, page, patience, row, see, tell, wrong } from "./session.mjs";
 import { supportCases } from "./support.mjs";
+import { wholeCases } from "./whole.mjs";
 
 const choose = (name) => follow(link(name));
 const search = async (text) => { // by keyboard alone
@@ -144,6 +145,7 @@ const cases = {
     await order({ do: "start", member: given.other });
     await order({ do: "kill", member: given.asked });
     await see("The present state is not known");
+    await see("open the console at another member");
     assert.equal(await page.locator("h1:visible").count(), 1, "the old headline is shown");
     await order({ do: "start", member: given.asked });
     await page.getByText("The present state is not known").waitFor({ state: "hidden" });
@@ -178,7 +180,8 @@ async function measure() {
 }
 
 const oneMemberCases = { ...customerCases, ...supportCases };
-const plan = given.pictures ? pictures : given.measure ? { measure } : given.issuer ? loginCases : given.limited ? oneMemberCases : cases;
+const plans = { pictures, measure: { measure }, issuer: loginCases, limited: oneMemberCases, whole: wholeCases }; // by the field that asks for each
+const plan = Object.entries(plans).find(([field]) => given[field])?.[1] ?? cases;
 try {
   for (const [name, look] of Object.entries(plan)) {
     const began = Date.now();

@@ -49,6 +49,8 @@ type given struct {
 	Issuer string `json:"issuer,omitempty"`
 	// Limited is a token for some ledgers. With it, the browser tries only the lists of customers.
 	Limited string `json:"limited,omitempty"`
+	// Whole asks for the cases of whole.mjs, in place of the others.
+	Whole bool `json:"whole,omitempty"`
 	// Measure are pages to open again and again, in place of the test.
 	Measure []string `json:"measure,omitempty"`
 }

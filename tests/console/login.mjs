@@ -69,6 +69,29 @@ export const loginCases = {
     while (await tab.getByText("Your session has ended").count() === 0) await tab.goto(home); // this member may lag
   },
 
+  async "the daily limit counts over all of a person's sign-ins"() {
+    for (const [amount, says] of [["6.00", "6.00 USD of goodwill credit was given"], ["4.01", "You can give 4.00 USD more today"]]) {
+      const tab = await finish(await begin("?q=limited"), "anna");
+      await follow(link("Give goodwill credit", tab));
+      await tab.getByLabel("Amount").fill(amount);
+      await tab.getByLabel("Reason").fill("Sorry");
+      await follow(button("Review", tab));
+      if (await tab.getByText(says).count() === 0) await follow(tab.locator("main button"));
+      await see(says, tab);
+    }
+    assert.deepEqual(await order({ do: "list the actions", account: "limited" }), ["GRANT_CREATED 600 anna@example.com: Sorry"]);
+  },
+
+  async "a sign-in ends after 8 hours"() {
+    const tab = await finish(await begin(), "bob");
+    await see("Find a customer", tab);
+    for (const [hours, says] of [[7, "Find a customer"], [8, "Your session has ended"], [0, "Find a customer"]]) {
+      await order({ do: "set the clocks", member: given.asked, hours });
+      await tab.goto(home);
+      await see(says, tab);
+    }
+  },
+
   async "a link signs in too"() {
     const tab = await (await newUser()).newPage();
     await tab.goto(given.links.first);

@@ -45,6 +45,7 @@ func TestCompanyLogin(t *testing.T) {
 	cluster, err := testcluster.New(ctx, testcluster.Options{TLS: true, HTTP: true, Dir: t.TempDir(), Config: map[string]string{
 		"oidc_issuer": issuer, "oidc_client_id": "ballast", "oidc_client_secret_file": secretFile,
 		"oidc_reader_groups": "audit, finance", "oidc_writer_groups": "support",
+		"clock_step_limit": "1m", // log time must not follow the steps that end sessions
 	}})
 	must(t, err)
 	t.Cleanup(func() {
@@ -68,7 +69,9 @@ func TestCompanyLogin(t *testing.T) {
 		_, _, err := s.operator.Operator().RaiseClusterVersion(ctx, 0)
 		return err
 	}))
-	s.submit(ctx, client.NewCreateLedger("usd", "USD", 2), client.NewCreateAccount("acme", "usd", client.Limits{}))
+	s.submit(ctx, client.NewCreateLedger("usd", "USD", 2), client.NewCreateAccount("acme", "usd", client.Limits{}),
+		client.NewCreateAccount("limited", "usd", client.Limits{}))
+	must(t, s.operator.Operator().SetDailyLimit(ctx, "usd", new(int64(10_00))))
 
 	g := given{Chromium: chromium, Issuer: issuer}
 	g.Links.First, _ = s.link()

@@ -40,10 +40,12 @@ export const outageCases = {
     assert.equal(await watching.getByText("Nothing is wrong").count(), 0);
   },
 
-  async "without a majority, the member that serves the page is shown as running"() {
+  async "without a majority, every member is shown by its name, and only one as running"() {
     const rows = outage.watching.locator(".members tbody tr");
     await see("is not in touch with a leader", outage.watching);
     assert.equal(await rows.filter({ hasText: "runs" }).count(), 1);
+    assert.equal(await rows.filter({ hasText: "no answer" }).count(), 2);
+    for (const name of [given.asked, ...outage.killed]) assert.equal(await rows.filter({ hasText: name }).count(), 1, name);
   },
 
   async "without a majority, every page and file answers within seconds"() {

@@ -58,8 +58,13 @@ type Cluster struct {
 
 // Of combines the members' answers. explain words the error of a member that gave no answer.
 func Of(answers []client.MemberStatus, explain func(error) string) *Cluster {
+	return Among(Newest(answers).GetMembers(), answers, explain)
+}
+
+// Among is like Of, for a caller that knows the members from elsewhere.
+func Among(members []*ballastv1.Member, answers []client.MemberStatus, explain func(error) string) *Cluster {
 	c := &Cluster{Newest: Newest(answers)}
-	for _, listing := range c.Newest.GetMembers() {
+	for _, listing := range members {
 		c.addListed(listing)
 	}
 	for _, a := range answers {

@@ -12,9 +12,21 @@ function tellZone() {
   if (told() && shown && shown !== zone && !new URLSearchParams(location.search).get("zone")) location.reload();
 }
 
-// A list of choices needs no button.
-document.addEventListener("change", (event) => {
-  if (event.target.matches("[data-submits]")) event.target.form.requestSubmit();
+// A list of choices needs no button. But arrow keys change a list at each step, so then Enter submits it.
+let isStepping = false;
+
+document.addEventListener("keydown", ({ target, key }) => {
+  if (!target.matches("select[data-submits]")) return;
+  if (key === "Enter" && target.dataset.stepped) return target.form.requestSubmit();
+  isStepping = key !== "Enter";
+  setTimeout(() => (isStepping = false));
+});
+
+document.addEventListener("change", ({ target }) => {
+  if (!target.matches("[data-submits]")) return;
+  if (target.name === "at" && target.form.elements.day) target.form.elements.day.value = ""; // the later choice counts
+  if (isStepping) target.dataset.stepped = "yes";
+  else target.form.requestSubmit();
 });
 
 document.addEventListener("click", async (event) => {
