@@ -1,9 +1,9 @@
-// Makes the calls that `ballastbench features` asks for, with the library that the argument names.
+// Makes the calls that `ballastbench features` asks for, with the library that BALLAST_LIBRARY names.
 // tools/bench/features/libraries.go describes the input.
 import { createInterface } from "node:readline";
 
 const concurrency = 64;
-const { Ballast } = await import(process.argv[2]);
+const { Ballast } = await import(process.env.BALLAST_LIBRARY);
 const ballast = new Ballast({ timeoutMs: 60_000 });
 
 function check(charge) {

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 	"os/exec"
-	"strings"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -34,13 +34,8 @@ func Script() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		var urls []string
-		for _, m := range c.Members {
-			urls = append(urls, c.Access.URL(m.HTTPAddress))
-		}
 		program := exec.CommandContext(ctx, args[0], args[1:]...)
-		program.Env = append(program.Environ(), "BALLAST_URL="+strings.Join(urls, ","))
-		program.Env = append(program.Env, append(c.Access.Env(), redis.Env()...)...)
+		program.Env = slices.Concat(program.Environ(), c.Access.EnvFor(c.Members), redis.Env())
 		program.Stdout = cmd.OutOrStdout()
 		program.Stderr = cmd.ErrOrStderr()
 		return errors.Join(program.Run(), redis.Verify(ctx), c.Equal(ctx))

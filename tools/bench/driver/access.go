@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"strings"
 	"time"
 	"uuid"
 
@@ -53,6 +54,15 @@ func (a Access) URL(address string) string {
 // Env returns the variables for the command line, and for the Python and TypeScript libraries.
 func (a Access) Env() []string {
 	return []string{"BALLAST_CA=" + a.CA, "NODE_EXTRA_CA_CERTS=" + a.CA, "BALLAST_TOKEN=" + a.Token}
+}
+
+// EnvFor returns Env, and the HTTP addresses of some members for the libraries.
+func (a Access) EnvFor(members []*Member) []string {
+	var urls []string
+	for _, m := range members {
+		urls = append(urls, a.URL(m.HTTPAddress))
+	}
+	return append(a.Env(), "BALLAST_URL="+strings.Join(urls, ","))
 }
 
 // Options returns the options for the Go library.

@@ -128,20 +128,21 @@ func (c *Cluster) Connect(members ...*Member) (err error) {
 	if err := c.disconnect(); err != nil {
 		return err
 	}
-	c.Client, err = client.New(endpoints(members), append(c.options, client.WithoutChargesDir())...)
+	c.Client, err = client.New(Endpoints(members), append(c.options, client.WithoutChargesDir())...)
 	return err
 }
 
 // NewCaller returns a client with the cluster's Access. It ends with the run or turn.
 func (r *Run) NewCaller(c *Cluster) (*client.Client, error) {
-	caller, err := client.New(endpoints(c.Running()), append(c.Access.Options(), client.WithTimeout(Patience), client.WithoutChargesDir())...)
+	caller, err := client.New(Endpoints(c.Running()), append(c.Access.Options(), client.WithTimeout(Patience), client.WithoutChargesDir())...)
 	if err == nil {
 		r.Cleanup(caller.Close)
 	}
 	return caller, err
 }
 
-func endpoints(members []*Member) (addresses []string) {
+// Endpoints returns the addresses at which the Go library reaches some members.
+func Endpoints(members []*Member) (addresses []string) {
 	for _, m := range members {
 		addresses = append(addresses, m.ClientAddress)
 	}

@@ -5,7 +5,6 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/testing/testbalancer"
 	"github.com/ballastdb/ballast/tools/bench/driver"
 )
@@ -30,13 +29,12 @@ func (k callerKind) behind(balancer string) callerKind {
 		if err != nil {
 			return nil, err
 		}
-		configs := filepath.Join(tools.sdk, "..", "deploy", "balancers")
+		configs := filepath.Join(tools.checkout.Dir, "deploy", "balancers")
 		b, err := testbalancer.Start(ctx, testbalancer.Options{Kind: balancer, Configs: configs, Dir: dir, Members: members})
 		if err != nil {
 			return nil, err
 		}
 		r.Cleanup(b.Close)
-		tools.goOptions = []client.Option{client.WithDialOptions(testbalancer.OnlyThrough(b.ClientAddress))}
 		return k.connect(ctx, r, tools, []*driver.Member{{ClientAddress: b.ClientAddress, HTTPAddress: b.HTTPAddress}})
 	}
 	return callerKind{k.name + "-" + balancer, k.title + ", behind " + balancer, connect}

@@ -1,20 +1,15 @@
 package failover
 
 import (
-	"bufio"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/redis/go-redis/v9"
-	"github.com/spf13/cobra"
 
 	"github.com/ballastdb/ballast/admin/workload"
 	"github.com/ballastdb/ballast/client"
@@ -24,29 +19,13 @@ import (
 // oneUnit is the smallest amount in the ledger of workloads.
 const oneUnit = "0.000001"
 
-// These programs make a credit for each line of their input, and then print a line.
-const (
-	pythonCaller = `import sys, ballast
-for _ in sys.stdin:
-    ballast.credit(*sys.argv[1:])
-    print(flush=True)`
-	nodeCaller = `const [library, account, amount] = process.argv.slice(1);
-const ballast = new (require(library).Ballast)();
-require("readline").createInterface(process.stdin).on("line", () => ballast.credit(account, amount).then(() => console.log()));`
-)
-
 // callerTools are the programs, libraries and credentials that callers use.
 type callerTools struct {
-	ballast, python, sdk string
-	access               driver.Access
-	// goOptions are more options of the Go client.
-	goOptions []client.Option
-}
-
-func (c *callerTools) addFlags(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&c.ballast, "ballast", "bin/ballast", "the `path` of the command line")
-	cmd.Flags().StringVar(&c.python, "python", "python3", "the `path` of a Python that has httpx")
-	cmd.Flags().StringVar(&c.sdk, "sdk", "sdk", "the `folder` of the libraries for Python, TypeScript and Java, which must be built")
+	ballast  string
+	checkout driver.Checkout
+	// goProgram returns the path of the Go library's caller, which its first call builds.
+	goProgram func() (string, error)
+	access    driver.Access
 }
 
 // credit adds one unit to the first account.
@@ -73,30 +52,10 @@ func callerKinds() []callerKind {
 	}, behindBalancers(libraries))
 }
 
-func endpoints(members []*driver.Member) (addresses []string) {
-	for _, m := range members {
-		addresses = append(addresses, m.ClientAddress)
-	}
-	return addresses
-}
-
-func connectGo(_ context.Context, r *driver.Run, tools callerTools, members []*driver.Member) (credit, error) {
-	options := append(tools.access.Options(), client.WithoutChargesDir())
-	c, err := client.New(endpoints(members), append(options, tools.goOptions...)...)
-	if err != nil {
-		return nil, err
-	}
-	r.Cleanup(c.Close)
-	return func(ctx context.Context) error {
-		_, err := c.Credit(ctx, workload.AccountID(0), 1)
-		return err
-	}, nil
-}
-
 func connectCommandLine(_ context.Context, _ *driver.Run, tools callerTools, members []*driver.Member) (credit, error) {
 	return func(ctx context.Context) error {
 		cmd := exec.CommandContext(ctx, tools.ballast, "credit", workload.AccountID(0), oneUnit,
-			"--endpoints", strings.Join(endpoints(members), ","))
+			"--endpoints", strings.Join(driver.Endpoints(members), ","))
 		cmd.Env = append(cmd.Environ(), tools.access.Env()...)
 		if out, err := cmd.CombinedOutput(); err != nil {
 			return fmt.Errorf("%w: %s", err, out)
@@ -138,48 +97,5 @@ func connectRedis(_ context.Context, r *driver.Run, tools callerTools, members [
 	r.Cleanup(c.Close)
 	return func(ctx context.Context) error {
 		return c.IncrBy(ctx, workload.AccountID(0)+"?id="+client.NewID(), 1).Err()
-	}, nil
-}
-
-func connectPython(ctx context.Context, r *driver.Run, tools callerTools, members []*driver.Member) (credit, error) {
-	cmd := exec.CommandContext(ctx, tools.python, "-c", pythonCaller, workload.AccountID(0), oneUnit)
-	cmd.Env = append(cmd.Environ(), "PYTHONPATH="+filepath.Join(tools.sdk, "python", "src"))
-	return startCaller(r, tools.access, cmd, members)
-}
-
-func connectNode(ctx context.Context, r *driver.Run, tools callerTools, members []*driver.Member) (credit, error) {
-	library, err := filepath.Abs(filepath.Join(tools.sdk, "typescript"))
-	if err != nil {
-		return nil, err
-	}
-	return startCaller(r, tools.access, exec.CommandContext(ctx, "node", "-e", nodeCaller, library, workload.AccountID(0), oneUnit), members)
-}
-
-// startCaller starts one of the programs above. The context of cmd must end before the turn does.
-func startCaller(r *driver.Run, access driver.Access, cmd *exec.Cmd, members []*driver.Member) (credit, error) {
-	var urls []string
-	for _, m := range members {
-		urls = append(urls, access.URL(m.HTTPAddress))
-	}
-	cmd.Env, cmd.Stderr = append(cmd.Environ(), "BALLAST_URL="+strings.Join(urls, ",")), os.Stderr
-	cmd.Env = append(cmd.Env, access.Env()...)
-	in, inErr := cmd.StdinPipe()
-	out, outErr := cmd.StdoutPipe()
-	if err := errors.Join(inErr, outErr); err != nil {
-		return nil, err
-	}
-	if err := cmd.Start(); err != nil {
-		return nil, err
-	}
-	r.Cleanup(func() error {
-		_ = cmd.Wait() // it was killed
-		return nil
-	})
-	answers := bufio.NewScanner(out)
-	return func(context.Context) error {
-		if _, err := fmt.Fprintln(in); err != nil || !answers.Scan() {
-			return errors.New("its program has ended")
-		}
-		return nil
 	}, nil
 }

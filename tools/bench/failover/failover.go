@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -36,10 +37,11 @@ Faults: `
 
 // failover has the flags of the benchmark, and its clusters.
 type failover struct {
-	kinds []string
-	tools callerTools
-	rig   *rig
-	etcd  *etcd // may be nil
+	kinds     []string
+	libraries driver.Libraries
+	tools     callerTools
+	rig       *rig
+	etcd      *etcd // may be nil
 }
 
 // Command returns the benchmark of lost members.
@@ -58,10 +60,11 @@ func Command() *cobra.Command {
 		}
 	}
 	cmd.Flags().StringSliceVar(&f.kinds, "callers", direct, "the `kinds` of callers")
-	f.tools.addFlags(cmd)
+	cmd.Flags().StringVar(&f.tools.ballast, "ballast", "bin/ballast", "the `path` of the command line")
+	f.libraries.Flags(cmd)
 	etcdProgram := etcdFlag(cmd)
 	return driver.Command(cmd, 9, func(ctx context.Context, r *driver.Run, names []string) (err error) {
-		if err := driver.Among("callers", f.kinds, known...); err != nil {
+		if err := errors.Join(driver.Among("callers", f.kinds, known...), f.libraries.Check(r)); err != nil {
 			return err
 		}
 		chosen := slices.DeleteFunc(outages(), func(o outage) bool { return len(names) > 0 && !slices.Contains(names, o.name) })
@@ -87,6 +90,10 @@ func Command() *cobra.Command {
 
 // tabulate makes the table of one program, with a column for each outage.
 func (f *failover) tabulate(ctx context.Context, r *driver.Run, p driver.Program, chosen []outage) (err error) {
+	if f.tools.checkout, err = f.libraries.Of(p); err != nil {
+		return err
+	}
+	f.tools.goProgram = sync.OnceValues(func() (string, error) { return f.tools.checkout.BuildGo(ctx, r, goCaller) })
 	if f.rig, err = start(ctx, r, p, driver.Shape{Doors: true, TLS: true, SharedHosts: testbalancer.SharedHosts()}); err != nil {
 		return err
 	}

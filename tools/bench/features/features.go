@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"os/exec"
 	"regexp"
 	"slices"
@@ -35,8 +34,7 @@ const factor = 10
 type benchmark struct {
 	accounts  int
 	duration  time.Duration
-	python    string
-	libraries map[string]string
+	libraries driver.Libraries
 	profile   bool
 	patterns  []*regexp.Regexp
 
@@ -54,9 +52,7 @@ func Command() *cobra.Command {
 	f := cmd.Flags()
 	f.IntVar(&b.accounts, "accounts", 200_000, "accounts at the usual size. A twentieth are customers with usage, five entries each")
 	f.DurationVar(&b.duration, "duration", 400*time.Millisecond, "time for which a row repeats its calls, after a warm-up")
-	f.StringVar(&b.python, "python", "python3", "the `path` of a Python that has httpx")
-	f.StringToStringVar(&b.libraries, "libraries", nil, "the checkout whose libraries call a --ballastd, "+
-		"as `NAME=FOLDER` (default: the working folder)")
+	b.libraries.Flags(cmd)
 	f.BoolVar(&b.profile, "profile", false, "save a CPU profile of the member for each row at the large size, of at least 1 s")
 	return driver.Command(cmd, 1, b.run)
 }
@@ -83,12 +79,8 @@ func (b *benchmark) check(r *driver.Run, patterns []string) error {
 		}
 		b.patterns = append(b.patterns, pattern)
 	}
-	var programs []string
-	for _, p := range r.Programs {
-		programs = append(programs, p.Name)
-	}
 	return errors.Join(driver.AtLeast("accounts", b.accounts, 200), driver.AtLeast("duration", b.duration, time.Millisecond),
-		driver.Among("libraries", slices.Collect(maps.Keys(b.libraries)), programs...))
+		b.libraries.Check(r))
 }
 
 func (b *benchmark) selects(r row) bool {

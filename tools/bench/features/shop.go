@@ -1,7 +1,6 @@
 package features
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,8 +32,9 @@ type shop struct {
 	cluster *driver.Cluster
 	member  *driver.Member
 	http    *http.Client
-	// commandLine is the path of ballast, and checkout is the folder that has the libraries.
-	commandLine, checkout string
+	// commandLine is the path of ballast.
+	commandLine string
+	checkout    driver.Checkout
 	// The first accounts are the customers, who have all the usage.
 	accounts, customers, usage int
 
@@ -56,7 +56,7 @@ func (b *benchmark) openShop(ctx context.Context, r *driver.Run, p driver.Progra
 	if err := os.Mkdir(filepath.Join(r.Dir, "archive"), 0o755); err != nil {
 		return nil, err
 	}
-	if s.checkout, err = filepath.Abs(cmp.Or(b.libraries[p.Name], ".")); err != nil {
+	if s.checkout, err = b.libraries.Of(p); err != nil {
 		return nil, err
 	}
 	if s.cluster, err = r.StartCluster(ctx, p, driver.Shape{Voters: 1, Doors: true}); err != nil {
@@ -133,15 +133,17 @@ func (s *shop) startProfile(ctx context.Context, r row) (await func() error) {
 }
 
 func (s *shop) env() []string {
-	return append(os.Environ(), "BALLAST_ENDPOINTS="+s.member.ClientAddress, "BALLAST_URL=http://"+s.member.HTTPAddress,
-		"BALLAST_WEBHOOK_SECRET="+secret, "BALLAST_PROCESSOR_SECRET="+secret)
+	return []string{
+		"BALLAST_ENDPOINTS=" + s.member.ClientAddress, "BALLAST_URL=http://" + s.member.HTTPAddress,
+		"BALLAST_WEBHOOK_SECRET=" + secret, "BALLAST_PROCESSOR_SECRET=" + secret,
+	}
 }
 
 // execute runs a program in Dir, discards its output, and counts its CPU time as the caller's.
 func (s *shop) execute(ctx context.Context, program string, args ...string) error {
 	var problem strings.Builder
 	cmd := exec.CommandContext(ctx, program, args...)
-	cmd.Dir, cmd.Env, cmd.Stderr = s.Dir, s.env(), &problem
+	cmd.Dir, cmd.Env, cmd.Stderr = s.Dir, append(os.Environ(), s.env()...), &problem
 	if err := cmd.Run(); err != nil {
 		return fmt.Errorf("%s: %w: %s", strings.Join(args, " "), err, &problem)
 	}
@@ -161,7 +163,7 @@ func (s *shop) ballast(ctx context.Context, line string, more ...string) error {
 // startWorker starts a command that runs until it is stopped, or until the row ends.
 func (s *shop) startWorker(line string) (*childproc.Process, error) {
 	p, err := childproc.Start(childproc.Spec{
-		Path: s.commandLine, Args: strings.Fields(line), Env: s.env(), Dir: s.Dir, LogFile: s.workerLog(),
+		Path: s.commandLine, Args: strings.Fields(line), Env: append(os.Environ(), s.env()...), Dir: s.Dir, LogFile: s.workerLog(),
 	})
 	if err == nil {
 		s.row.Cleanup(func() error {

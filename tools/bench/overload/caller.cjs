@@ -1,5 +1,5 @@
 // Makes the calls of `ballastbench overload` with three clients. libraries.go describes its input and output.
-const { Ballast } = require("./sdk/typescript");
+const { Ballast } = require(process.env.BALLAST_LIBRARY);
 
 const [debits, account, timeout, ...urls] = process.argv.slice(1);
 const clients = Array.from({ length: 3 }, () => new Ballast({ url: urls.join(), timeoutMs: Number(timeout) }));

@@ -32,7 +32,7 @@ type callerKind struct {
 type target struct {
 	driver.Access
 	members  []*driver.Member
-	checkout string
+	checkout driver.Checkout
 	deadline time.Duration
 }
 
@@ -42,6 +42,9 @@ func callerKinds() []callerKind {
 		{"limited-pool", "an HTTPS pool of 128", 128, poolOptions{limit: 128, reuse: true}.connect},
 		{"no-pool", "a new connection for each call", 32, poolOptions{limit: math.MaxInt}.connect},
 		{"go", "Go, 100 debits in a call", 32, connectGo},
+		{"python", "Python, asyncio", 512, connectPython("asyncio")},
+		{"python-threads", "Python, a thread for each call", 128, connectPython("threads")},
+		{"java", "Java, a thread for each call", 64, connectJava},
 		{"typescript", "TypeScript", 2048, connectNode(1)},
 		{"groups", "TypeScript, groups of 10 debits", 512, connectNode(10)},
 		{backlog, "TypeScript with 10 s of work waiting", 2048, connectNode(1)},

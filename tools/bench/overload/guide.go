@@ -1,7 +1,6 @@
 package overload
 
 import (
-	"cmp"
 	"context"
 	_ "embed"
 	"fmt"
@@ -45,7 +44,7 @@ func guideBlocks(checkout string, headings ...string) (string, error) {
 
 // guideCode returns those blocks for the target's members.
 func guideCode(to target, headings ...string) (string, error) {
-	code, err := guideBlocks(to.checkout, headings...)
+	code, err := guideBlocks(to.checkout.Dir, headings...)
 	if err != nil {
 		return "", err
 	}
@@ -66,7 +65,7 @@ func connectGuideNode(library string) func(context.Context, *driver.Turn, target
 		if err := os.WriteFile(tokenFile, []byte(to.Token), 0o600); err != nil {
 			return nil, err
 		}
-		to.checkout = filepath.Join(to.checkout, "tests", "redis", "node") // it has the clients
+		to.checkout.Dir = filepath.Join(to.checkout.Dir, "tests", "redis", "node") // it has the clients
 		cmd := exec.CommandContext(ctx, "node", "--max-semi-space-size=64", "--input-type=module", "-e", code+guideNodeCaller)
 		cmd.Env = append(cmd.Environ(), "BALLAST_TOKEN_FILE="+tokenFile)
 		return startLibrary(t, to, cmd, redisAddress)
@@ -78,8 +77,7 @@ func connectRedisPy(ctx context.Context, t *driver.Turn, to target) (call, error
 	if err != nil {
 		return nil, err
 	}
-	python := cmp.Or(os.Getenv("PYTHON"), "python3")
-	return startLibrary(t, to, exec.CommandContext(ctx, python, "-c", code+guidePythonCaller), redisAddress)
+	return startLibrary(t, to, exec.CommandContext(ctx, to.checkout.Interpreter, "-c", code+guidePythonCaller), redisAddress)
 }
 
 func redisAddress(m *driver.Member) string { return m.RedisAddress }

@@ -26,17 +26,14 @@ var (
 	goCaller []byte
 	//go:embed caller.cjs
 	nodeCaller string
+	//go:embed caller.py
+	pythonCaller string
 )
 
 func connectGo(ctx context.Context, t *driver.Turn, to target) (call, error) {
-	program := filepath.Join(t.Dir, "gocaller")
-	if err := os.WriteFile(program+".go", goCaller, 0o600); err != nil {
+	program, err := to.checkout.BuildGo(ctx, &t.Run, goCaller)
+	if err != nil {
 		return nil, err
-	}
-	build := exec.CommandContext(ctx, "go", "build", "-o", program, program+".go")
-	build.Dir = to.checkout
-	if out, err := build.CombinedOutput(); err != nil {
-		return nil, fmt.Errorf("build a caller with the Go library in %s: %w: %s", to.checkout, err, out)
 	}
 	return startLibrary(t, to, exec.CommandContext(ctx, program), func(m *driver.Member) string { return m.ClientAddress })
 }
@@ -45,17 +42,45 @@ func connectGo(ctx context.Context, t *driver.Turn, to target) (call, error) {
 // Node itself.
 func connectNode(debits int) func(context.Context, *driver.Turn, target) (call, error) {
 	return func(ctx context.Context, t *driver.Turn, to target) (call, error) {
-		cmd := exec.CommandContext(ctx, "node", "--no-warnings", "--max-semi-space-size=64", "-e", nodeCaller, strconv.Itoa(debits))
-		return startLibrary(t, to, cmd, func(m *driver.Member) string { return to.URL(m.HTTPAddress) })
+		cmd, err := to.checkout.Node(ctx, "--no-warnings", "--max-semi-space-size=64", "-e", nodeCaller, strconv.Itoa(debits))
+		if err != nil {
+			return nil, err
+		}
+		return startLibrary(t, to, cmd, to.httpURL)
 	}
 }
+
+// connectPython makes calls from "asyncio" or from "threads".
+func connectPython(style string) func(context.Context, *driver.Turn, target) (call, error) {
+	return func(ctx context.Context, t *driver.Turn, to target) (call, error) {
+		cmd, err := to.checkout.Python(ctx, nil, "-c", pythonCaller, style)
+		if err != nil {
+			return nil, err
+		}
+		return startLibrary(t, to, cmd, to.httpURL)
+	}
+}
+
+func connectJava(ctx context.Context, t *driver.Turn, to target) (call, error) {
+	source, err := filepath.Abs("sdk/java/bench/Overload.java")
+	if err != nil {
+		return nil, err
+	}
+	cmd, err := to.checkout.Java(ctx, nil, source)
+	if err != nil {
+		return nil, err
+	}
+	return startLibrary(t, to, cmd, to.httpURL)
+}
+
+func (to target) httpURL(m *driver.Member) string { return to.URL(m.HTTPAddress) }
 
 func startLibrary(t *driver.Turn, to target, cmd *exec.Cmd, address func(*driver.Member) string) (call, error) {
 	cmd.Args = append(cmd.Args, account, fmt.Sprint(to.deadline.Milliseconds()))
 	for _, m := range to.members {
 		cmd.Args = append(cmd.Args, address(m))
 	}
-	cmd.Dir = to.checkout
+	cmd.Dir = to.checkout.Dir
 	cmd.Env = append(cmd.Environ(), to.Env()...)
 	cmd.Stderr = os.Stderr
 	in, inErr := cmd.StdinPipe()
@@ -76,7 +101,7 @@ func startLibrary(t *driver.Turn, to target, cmd *exec.Cmd, address func(*driver
 	})
 	lines := bufio.NewScanner(out)
 	if !lines.Scan() {
-		return nil, fmt.Errorf("the library in %s did not start: check that it is built or installed", to.checkout)
+		return nil, fmt.Errorf("the library in %s did not start: check that it is built or installed", to.checkout.Dir)
 	}
 	var waiting sync.Map
 	reader.Go(func() {

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"runtime/debug"
 	"slices"
 	"syscall"
@@ -32,7 +31,7 @@ type benchmark struct {
 	loads                    []float64
 	deadline, duration, stop time.Duration
 	members, recovery        int
-	libraries                map[string]string
+	libraries                driver.Libraries
 	beside                   []string
 
 	plot plot
@@ -46,7 +45,7 @@ func Command() *cobra.Command {
 	}
 	for _, kind := range callerKinds() {
 		cmd.ValidArgs = append(cmd.ValidArgs, kind.name)
-		cmd.Long += fmt.Sprintf("\n  %-13s %s", kind.name, kind.title)
+		cmd.Long += fmt.Sprintf("\n  %-14s %s", kind.name, kind.title)
 	}
 	f := cmd.Flags()
 	f.Float64Var(&b.cpus, "cpus", 0.15, "each server's CPU quota, which needs root and cgroup v1; 0 for no quota")
@@ -57,24 +56,18 @@ func Command() *cobra.Command {
 	f.DurationVar(&b.duration, "duration", 5*time.Second, "time of each measurement")
 	f.IntVar(&b.recovery, "recovery", 5, "`seconds` that the servers get to recover; 0 skips both recoveries")
 	f.DurationVar(&b.stop, "stop", 10*time.Second, "time for which the servers are stopped; 0 skips the stop")
-	f.StringToStringVar(&b.libraries, "libraries", nil, "the checkout whose libraries and Redis guide call a --ballastd, "+
-		"as `NAME=FOLDER` (default: the working folder)")
+	b.libraries.Flags(cmd)
 	f.StringSliceVar(&b.beside, "beside", nil, "more `systems` to measure: redis, for the caller go-redis")
 	return driver.Command(cmd, 2, b.run)
 }
 
 func (b *benchmark) run(ctx context.Context, r *driver.Run, names []string) error {
-	var programs []string
-	for _, p := range r.Programs {
-		programs = append(programs, p.Name)
-	}
 	slices.Sort(b.loads)
 	err := errors.Join(
 		driver.AtLeast("cpus", b.cpus, 0), driver.AtLeast("loads", b.loads[0], 0.1), driver.AtLeast("recovery", b.recovery, 0),
 		driver.AtLeast("deadline", b.deadline, time.Millisecond), driver.AtLeast("duration", b.duration, time.Millisecond),
 		driver.AtLeast("stop", b.stop, 0), driver.Among("beside", b.beside, "redis"),
-		driver.Among("members", []string{fmt.Sprint(b.members)}, "1", "3"),
-		driver.Among("libraries", slices.Collect(maps.Keys(b.libraries)), programs...))
+		driver.Among("members", []string{fmt.Sprint(b.members)}, "1", "3"), b.libraries.Check(r))
 	if err != nil {
 		return err
 	}

@@ -63,7 +63,7 @@ func redisClients(t *driver.Turn, options *redis.UniversalOptions) func() redis.
 }
 
 func connectGoRedis(_ context.Context, t *driver.Turn, to target) (call, error) {
-	options, err := guideOptions(to.checkout, to.Access)
+	options, err := guideOptions(to.checkout.Dir, to.Access)
 	if err != nil {
 		return nil, err
 	}

@@ -1,7 +1,6 @@
 package overload
 
 import (
-	"cmp"
 	"context"
 	"math"
 	"runtime"
@@ -27,6 +26,10 @@ type starter func(ctx context.Context, t *driver.Turn, deadline time.Duration) (
 
 func (b *benchmark) ballast(p driver.Program, kind callerKind) starter {
 	return func(ctx context.Context, t *driver.Turn, deadline time.Duration) (*system, error) {
+		checkout, err := b.libraries.Of(p)
+		if err != nil {
+			return nil, err
+		}
 		shape := driver.Shape{Voters: b.members, Doors: true, TLS: true}
 		if b.cpus > 0 { // GOMAXPROCS follows the quota
 			shape.Sharing = max(1, runtime.NumCPU()/int(math.Ceil(b.cpus)))
@@ -43,7 +46,7 @@ func (b *benchmark) ballast(p driver.Program, kind callerKind) starter {
 			return nil, err
 		}
 		s := &system{pids: c.PIDs(), members: append([]*driver.Member{leader}, c.Others(leader)...), formed: time.Now()}
-		s.call, err = kind.connect(ctx, t, target{c.Access, s.members, cmp.Or(b.libraries[p.Name], "."), deadline})
+		s.call, err = kind.connect(ctx, t, target{c.Access, s.members, checkout, deadline})
 		return s, err
 	}
 }
