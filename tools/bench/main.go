@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/ballastdb/ballast/tools/bench/callers"
 	"github.com/ballastdb/ballast/tools/bench/catchup"
 	"github.com/ballastdb/ballast/tools/bench/compare"
 	"github.com/ballastdb/ballast/tools/bench/failover"
@@ -38,6 +39,7 @@ func command() *cobra.Command {
 		SilenceUsage: true,
 	}
 	cmd.AddCommand(
+		callers.Command(),
 		catchup.Distance(),
 		catchup.Stall(),
 		catchup.Storm(),

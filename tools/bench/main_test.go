@@ -92,12 +92,42 @@ func TestEachFeatureIsMeasuredOrNamed(t *testing.T) {
 		`\| import, command line \(row\)( \| \d[\d.,e+-]*){6} \|`,
 		`\| hold and charge, Redis \(call\)( \| \d[\d.,e+-]*){6} \|`,
 		`\| restore of an archive, ballastd `, `\| top-ups, worker `,
-		`Not run with ballast: plan, Python. It needs a Python with httpx.`,
+		`Not run with ballast: plan, Python. It needs a Python with the library's dependencies.`,
 		`plan, TypeScript`, `plan, Java`, `PostgreSQL sink, worker`, `move from Redis: changes, worker`,
 	} {
 		if !regexp.MustCompile(want).MatchString(report) {
 			t.Errorf("want %q in\n%s", want, report)
 		}
+	}
+}
+
+// The command itself fails unless the balances have moved by what each program has counted.
+func TestCallersOfEachLanguage(t *testing.T) {
+	t.Chdir("../..") // for the libraries
+	for language, rows := range map[string][]string{
+		"Python":     {"Python, asyncio: job", "Python, asyncio: meter", "Python, threads: job", "Python, threads: meter"},
+		"FastAPI":    {"FastAPI: job"},
+		"TypeScript": {"TypeScript: job", "TypeScript: meter"},
+		"Java":       {"Java: job", "Java: balance"},
+		"Go":         {"Go: job", "Go: meter"},
+	} {
+		t.Run(language, func(t *testing.T) {
+			var want []string
+			for _, row := range rows {
+				want = append(want, "| "+row+" | # | # | # | # | # | # |", "| "+row+", 3 callers | # | # | # | # |")
+			}
+			smoke(t, "callers "+language+" --callers 1,3 --duration 10ms --warmup 0s", want...)
+		})
+	}
+}
+
+func TestOverloadDrivesPythonAndJava(t *testing.T) {
+	t.Chdir("../..") // for the libraries
+	for _, caller := range []string{"python", "python-threads", "java"} {
+		t.Run(caller, func(t *testing.T) {
+			smoke(t, "overload "+caller+" --members 1 --cpus 0 --loads 0.5 --duration 200ms --deadline 10s --recovery 0",
+				"| goodput at 0.5x, share of the capacity | # |")
+		})
 	}
 }
 
@@ -167,6 +197,7 @@ func TestWrongFlagsAreNamed(t *testing.T) {
 		"compare --duration 0s", "compare --beside etcd", "compare unknown", "storm --ballastd ./none",
 		"storm --ballastd go --ballastd go", "overload --loads 0", "overload --signals", "tails --away -1s", "overload --libraries old=.",
 		"distance --round-trips 0s", "distance --duration 0s", "features unknown", "features --accounts 5",
+		"callers Cobol", "callers --callers 65", "callers --duration 0s", "callers --libraries old=.", "failover --libraries old=.",
 	} {
 		args := strings.Fields(line)
 		report, _, err := run(t, args...)

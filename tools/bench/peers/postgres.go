@@ -217,6 +217,17 @@ func (p *Postgres) ConnectionString(i int) string {
 	return fmt.Sprintf("host=127.0.0.1 port=%d user=bench password=%s dbname=postgres sslmode=require", p.port+i, p.password)
 }
 
+// Env returns the variables with which drivers reach the primary, and check its certificate.
+func (p *Postgres) Env() []string {
+	return []string{
+		"PGHOST=127.0.0.1", "PGPORT=" + strconv.Itoa(p.port), "PGDATABASE=postgres", "PGUSER=bench", "PGPASSWORD=" + p.password,
+		"PGSSLMODE=verify-full", "PGSSLROOTCERT=" + p.certificate.CA, "NODE_EXTRA_CA_CERTS=" + p.certificate.CA,
+	}
+}
+
+// Primary returns a pool of connections to the primary.
+func (p *Postgres) Primary() *pgxpool.Pool { return p.primary }
+
 func (p *Postgres) pool(ctx context.Context, r *driver.Run, i int) (*pgxpool.Pool, error) {
 	config, err := pgxpool.ParseConfig(fmt.Sprintf("%s pool_max_conns=%d", p.ConnectionString(i), p.connections))
 	if err != nil {
