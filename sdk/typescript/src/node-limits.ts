@@ -3,8 +3,11 @@
 // New limits wait in a set. One timer looks at that set, and starts a timer for each limit that is left.
 import { AsyncResource } from "node:async_hooks";
 import { performance } from "node:perf_hooks";
-import { clearTimeout, setTimeout } from "node:timers";
+import timers from "node:timers";
 import type { Timer } from "./runtime.js";
+
+// A test's fake timers replace the module's functions, so these are taken from it only once.
+const { clearTimeout, setTimeout } = timers;
 
 const reviewMs = 50;
 

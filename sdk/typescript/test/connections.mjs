@@ -68,3 +68,16 @@ test("a balancer that offers HTTP/2 gets HTTP/1.1, also through a program's own 
   const ownFetch = 'const inner = fetch; fetch = (url, init) => inner(url, { ...init, headers: { ...init.headers, via: "own" } })';
   assert.deepEqual([await readClock(variables), await readClock(variables, ownFetch)], ["1.1 undefined", "1.1 own"]);
 });
+
+test("time limits work under a test's fake timers", async (t) => {
+  let requests = 0;
+  const url = await serve(t, (incoming, outgoing) => {
+    if (!incoming.headers["ballast-probe"] && ++requests > 1) outgoing.end('{"time":"answered"}'); // only a time limit ends the first try
+  });
+  const program = `
+    const { Ballast } = require(".");
+    require("node:test").mock.timers.enable();
+    new Ballast({ url: "${url}", timeoutMs: 6000 }).getClock().then(({ time }) => console.log(time))`;
+  const { stdout } = await run(process.execPath, ["-e", program], { cwd: new URL("..", import.meta.url), timeout: 15_000 });
+  assert.equal(stdout.trim(), "answered");
+});
