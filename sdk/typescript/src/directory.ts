@@ -42,15 +42,20 @@ export class Directory {
         const earlier = this.#file(bill.id, `${tag}.charge`);
         if (await this.#isOwn(earlier, cluster)) return earlier;
       }
-      const file = this.#file(bill.id, `${this.owner.tag(cluster.id)}.charge`);
-      await this.#write(file, writeBill(bill, this.owner.fields(cluster)));
-      return file;
+      return this.#writeTagged(bill, cluster);
     });
   }
 
-  /** Adds the cluster's id to a file that was written before the client knew the id. */
-  nameCluster(bill: Bill, cluster: Cluster, file: string): Promise<void> {
-    return this.#inTurn(() => this.#replace(file, writeBill(bill, this.owner.fields(cluster))));
+  /**
+   * Replaces a file that was written before the client knew its cluster's id, and returns the new file.
+   * The name changes too, because another cluster's new client at the same addresses would use the old name.
+   */
+  nameCluster(bill: Bill, cluster: Cluster, file: string): Promise<string> {
+    return this.#inTurn(async () => {
+      const named = await this.#writeTagged(bill, cluster);
+      if (named !== file) await rm(file, { force: true });
+      return named;
+    });
   }
 
   /** Removes a bill. It notes first what is uncharged, and returns false if another worker has done that. */
@@ -98,6 +103,12 @@ export class Directory {
     return join(this.#path, stem(id) + ending);
   }
 
+  async #writeTagged(bill: Bill, cluster: Cluster): Promise<string> {
+    const file = this.#file(bill.id, `${this.owner.tag(cluster.id)}.charge`);
+    await this.#write(file, writeBill(bill, this.owner.fields(cluster)));
+    return file;
+  }
+
   /** Reports whether the file exists, and is certain to have this cluster's charge. */
   async #isOwn(file: string, cluster: Cluster): Promise<boolean> {
     try {
@@ -131,10 +142,6 @@ export class Directory {
   /** Writes a whole file at once, unless the file has content already. */
   async #write(file: string, text: string): Promise<void> {
     if (await stat(file).then(({ size }) => size > 0, falseFor("ENOENT"))) return;
-    await this.#replace(file, text);
-  }
-
-  async #replace(file: string, text: string): Promise<void> {
     const draft = join(this.#path, `${randomUUID()}.tmp`);
     try {
       await sync(draft, `${text}\n`);

@@ -334,7 +334,7 @@ export class Queue {
   async #nameCluster(kept: Kept): Promise<void> {
     if (!kept.file || !kept.lacksClusterId || kept.cluster.id === undefined || !this.#isKept(kept)) return;
     kept.lacksClusterId = false;
-    await this.#directory!.nameCluster(kept.bill, kept.cluster, kept.file).catch(warnOfDisk);
+    kept.file = (await this.#directory!.nameCluster(kept.bill, kept.cluster, kept.file).catch(warnOfDisk)) ?? kept.file;
   }
 
   #wake(): void {

@@ -103,3 +103,19 @@ test("a file that was written before the first answer gets the cluster's id", as
   const origins = readdirSync(chargesDir).map((name) => JSON.parse(readFileSync(join(chargesDir, name), "utf8")).origin);
   assert.deepEqual(origins, [{ urls: ["cluster:c1", url] }]);
 });
+
+test("a new client does not take another cluster's file for its own charge with the same id", async (t) => {
+  warnings(t);
+  let isOther = true;
+  const headers = { "Content-Type": "application/problem+json", "Ballast-Cluster": "c1.0" };
+  const { url } = await proxy(t, (x) => (isOther ? x.outgoing.writeHead(401, headers).end('{"code":"unauthenticated","detail":""}') : x.pass()));
+  const [account, chargesDir] = [await funded(), newDir(t)];
+  for (const cost of ["1.00", "2.00"]) {
+    const client = new Ballast({ url, chargesDir });
+    await client.charge(account, cost, { id: account });
+    await client.close();
+    isOther = false;
+  }
+  const left = readdirSync(chargesDir).map((name) => JSON.parse(readFileSync(join(chargesDir, name), "utf8")).amount);
+  assert.deepEqual([await available(account), left], ["98.00", ["1.00"]]);
+});
