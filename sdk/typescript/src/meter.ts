@@ -38,7 +38,7 @@ export interface Meter {
    */
   add(cost: string, options?: { overrun?: boolean }): Promise<void>;
   /**
-   * Charges what was added, and releases the rest. During an outage the charge waits in the
+   * Charges what was added, and releases the rest. A charge that has no answer waits in the
    * client's directory. Without a directory, it throws a PendingChargeError.
    */
   close(): Promise<void>;
@@ -76,8 +76,8 @@ export class OpenMeter implements Meter {
   #step: Step | undefined;
   /** It keeps the process alive until the step is charged. */
   #idle: Timer | undefined;
-  /** The refusal of a charge for which no caller waited. The next call throws it. */
-  #refusal: RefusedError | undefined;
+  /** A refused charge for which no caller waited. The next call throws its error. */
+  #refused: Charge | undefined;
   #closed = false;
   /** The call that runs. They run one after the other, even if nobody awaits them. */
   #running: Promise<unknown> = Promise.resolve();
@@ -127,7 +127,7 @@ export class OpenMeter implements Meter {
 
   close(): Promise<void> {
     this.#closed = true;
-    return this.#inTurn(() => this.#charge(isOutage));
+    return this.#inTurn(() => this.#charge(({ pending }) => pending));
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -151,7 +151,7 @@ export class OpenMeter implements Meter {
   async #addAhead(amount: bigint): Promise<void> {
     let step = this.#step;
     if (!step || step.ended || step.used + amount > step.hold.amount) {
-      await this.#charge((error) => isOutage(error) && this.#queue.outage.billsLater);
+      await this.#charge(({ error }) => isOutage(error) && this.#queue.outage.billsLater);
       step = await this.#nextStep(amount);
     }
     this.#count(step, amount);
@@ -228,14 +228,15 @@ export class OpenMeter implements Meter {
   readonly #chargeUnasked = (): Promise<void> =>
     this.#inTurn(async () => {
       const charge = this.#step && (await this.#end(this.#step));
-      if (charge?.error instanceof RefusedError) this.#refusal = charge.error;
+      if (charge?.error instanceof RefusedError) this.#refused = charge;
     });
 
   /** Ends the open step, and throws its error unless the caller can go on with that. */
-  async #charge(canGoOn: (error: Error) => boolean): Promise<void> {
-    const error = this.#refusal ?? (this.#step && throwIfUnsaved(await this.#end(this.#step)).error);
-    this.#refusal = undefined;
-    if (error && !canGoOn(error) && !isWrongCost(error)) throw error; // a wrong cost's whole units are booked, and the rest is a loss
+  async #charge(canGoOn: (charge: Charge) => boolean): Promise<void> {
+    const charge = this.#refused ?? (this.#step && throwIfUnsaved(await this.#end(this.#step)));
+    this.#refused = undefined;
+    // A wrong cost's whole units are booked, and the rest is a loss.
+    if (charge?.error && !canGoOn(charge) && !isWrongCost(charge.error)) throw charge.error;
   }
 
   /** Charges and forgets the step, unless its charge is turned away, as with a wrong token. The next call repeats that. */

@@ -55,6 +55,17 @@ test("a charge whose error leaves the hold's function is sent only by repeatChar
   assert.equal(await available(account), "99.60");
 });
 
+test("a meter closes quietly if its charge waits in the directory", async (t) => {
+  const [account, { client, state }] = [await funded(), await failing(t, { chargesDir: newDir(t) })];
+  const meter = await client.meter(account, "1.00");
+  await meter.add("0.25");
+  state.isAway = true;
+  await meter.close(); // an AuthenticationError would say that nothing is charged
+  state.isAway = false;
+  await client.close();
+  assert.equal(await available(account), "99.75");
+});
+
 test("a try that is under way ends when the error leaves the hold's function", async (t) => {
   t.mock.method(process, "emitWarning", () => {});
   let retry;
