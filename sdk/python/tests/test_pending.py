@@ -42,6 +42,37 @@ def test_a_charge_without_an_answer_raises_and_is_sent_if_its_block_goes_on(
     assert (client.get_account(alice).available, len(losses)) == (Decimal("9.60"), 1)
 
 
+@pytest.mark.parametrize("is_wrapped", [False, True])
+def test_a_charge_whose_error_leaves_its_block_is_no_loss(
+    proxy: Proxy, client: Ballast, alice: str, is_wrapped: bool
+) -> None:
+    losses: list[Charge] = []
+    with Ballast(proxy.url, on_uncharged=losses.append) as service:
+        with pytest.raises((PendingChargeError, RuntimeError)), service.hold(alice, "1.00") as hold:
+            turn_away(proxy)
+            try:
+                hold.charge("0.40")
+            except PendingChargeError as error:
+                if is_wrapped:
+                    raise RuntimeError("The service is unavailable.") from error
+                raise
+        recover(proxy)
+    assert (client.get_account(alice).posted, losses) == (Decimal(10), [])
+
+
+def test_closing_a_client_reports_the_pending_charge_of_an_open_block(proxy: Proxy, alice: str) -> None:
+    losses: list[Charge] = []
+    service = Ballast(proxy.url, on_uncharged=losses.append)
+    with service.hold(alice, "1.00") as hold:
+        turn_away(proxy)
+        with pytest.raises(PendingChargeError) as raised:
+            hold.charge("0.40")
+        assert losses == []
+        service.close()
+        assert [loss.request for loss in losses] == [raised.value.request]
+    assert len(losses) == 1
+
+
 def test_a_charge_whose_error_leaves_its_block_is_sent_no_more(proxy: Proxy, client: Ballast, alice: str) -> None:
     running: list[ballast.CallInfo] = []
 

@@ -13,7 +13,7 @@ function onUncharged({ pending, request }: Charge): void {
   if (pending) console.error("Repeat this charge:", request);
 }
 
-/** A pending charge has reached onUncharged, so it is no reason to withhold the work. */
+/** A pending charge reaches onUncharged, so it is no reason to withhold the work. */
 function deliverAnyway(error: unknown): void {
   if (!(error instanceof PendingChargeError)) throw error;
 }

@@ -74,11 +74,22 @@ export async function withHold<T>(
   try {
     return await work(hold);
   } catch (error) {
-    if (error instanceof PendingChargeError && error.id === hold.id) hold.withdrawCharge();
+    if (hasPendingCharge(error, hold.id)) hold.withdrawCharge();
     throw error;
   } finally {
-    await hold.finish();
+    await hold.leave();
   }
+}
+
+/** Looks into other errors too, because frameworks, `Promise.any` and a failed disposal wrap the error that has ended the work. */
+function hasPendingCharge(thrown: unknown, id: string): boolean {
+  const all = new Set([thrown]);
+  for (const one of all) {
+    if (one instanceof PendingChargeError && one.id === id) return true;
+    const { cause, errors, suppressed } = Object(one) as Record<string, unknown>;
+    for (const inner of [cause, errors, suppressed].flat()) all.add(inner);
+  }
+  return false;
 }
 
 /** A hold that is extended until it ends, or until nothing refers to it. */
@@ -102,6 +113,8 @@ export class OpenHold implements Hold {
   #state: Bill["hold"] = "maybe";
   #kept: Kept | undefined;
   #ended = false;
+  /** The hold's function has ended, so no error can withdraw a charge. */
+  #wasLeft = false;
   /** The capture or void that runs. They run one after the other, even if nobody awaits them. */
   #ending: Promise<unknown> = Promise.resolve();
   /** The error of a capture that may yet take effect. */
@@ -252,7 +265,7 @@ export class OpenHold implements Hold {
     const wasOpen = !this.#ended;
     const kept = this.#handOver({ ...this.#bill(cost), rounding }, true);
     try {
-      return await this.#queue.sendOrThrow(kept);
+      return await this.#queue.sendOrThrow(kept, !this.#wasLeft);
     } catch (error) {
       if (!kept.isRejected) throw error;
       this.#kept = undefined;
@@ -266,6 +279,13 @@ export class OpenHold implements Hold {
   withdrawCharge(): void {
     this.#queue.withdraw(this.id);
     if (!this.#kept?.file) this.#kept = undefined;
+  }
+
+  /** Notes the end of the hold's function. A charge that is still pending belongs to delivered work. */
+  async leave(): Promise<void> {
+    this.#wasLeft = true;
+    await this.finish();
+    if (this.#kept?.isPending) await this.#queue.confirm(this.#kept);
   }
 
   /** Charges a meter's step. Every error of the charge is in the result, because no caller may be waiting. */
@@ -321,7 +341,7 @@ export class OpenHold implements Hold {
     // hold to end.
     if (options.credit_account || (!this.#kept && this.#state !== "maybe")) return this.#sendCapture(options);
     const kept = this.#keepCapture(options);
-    const { pending, error } = throwIfUnsaved(await this.#queue.send(kept));
+    const { pending, error } = throwIfUnsaved(await this.#queue.send(kept, !this.#wasLeft));
     if (kept.applied) return kept.applied;
     throw pending ? stillPending(kept.bill.capture.id, error) : error!;
   }

@@ -23,6 +23,8 @@ export class Kept {
   isDeferred = false;
   /** Ends the queue's tries. */
   tries?: AbortController;
+  /** It has no file, and the log has its request. */
+  isLogged = false;
   /** It has no file, and `onUncharged` has got its request. */
   isReported = false;
   wait?: RefundWait;

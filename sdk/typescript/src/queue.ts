@@ -27,7 +27,10 @@ export interface QueueOptions {
   chargesDir?: string;
   /** With so many pending charges, new work is refused. Default: 10,000. */
   maxPending?: number;
-  /** Is called for delivered work that will not be booked, or whose charge has no answer and is on no disk. */
+  /**
+   * Is called for delivered work that will not be booked, or whose charge has no answer and is on no
+   * disk. It gets a hold's pending charge when the hold's function ends, unless the charge's error ends it.
+   */
   onUncharged?: (charge: Charge) => unknown;
   /** How much each account gets during an outage, or a function of the account. It needs a directory. Default: nothing. */
   billLater?: BillLater;
@@ -138,16 +141,16 @@ export class Queue {
     return kept;
   }
 
-  /** Makes one try, and leaves further ones to the queue. */
-  send(kept: Kept): Promise<Charge> {
-    const sending = this.#send(kept).finally(() => this.#firstTries.delete(sending));
+  /** Makes one try, and leaves further ones to the queue. With `mayBeWithdrawn`, the caller must `withdraw` or `confirm` the charge later. */
+  send(kept: Kept, mayBeWithdrawn = false): Promise<Charge> {
+    const sending = this.#send(kept, mayBeWithdrawn).finally(() => this.#firstTries.delete(sending));
     this.#firstTries.add(sending);
     return outlastRequest(sending);
   }
 
   /** Is like `send`, but throws for a wrong cost that the caller can correct, and for a pending charge that is on no disk. */
-  async sendOrThrow(kept: Kept): Promise<Charge> {
-    const charge = await this.send(kept);
+  async sendOrThrow(kept: Kept, mayBeWithdrawn = false): Promise<Charge> {
+    const charge = await this.send(kept, mayBeWithdrawn);
     if (kept.isRejected) throw charge.error!;
     return throwIfUnsaved(charge);
   }
@@ -159,6 +162,11 @@ export class Queue {
     this.#remove(kept);
     kept.tries?.abort();
     warn(`The charge ${id} is sent no more, because its error has ended the work. If the work was delivered, pass its request to repeatCharge.`);
+  }
+
+  /** Reports a pending charge whose work was delivered, unless the charge is on a disk. */
+  async confirm(kept: Kept): Promise<void> {
+    if (!kept.file) await this.#reportUnsaved(kept);
   }
 
   /** Voids the hold of work that costs 0. The bill is not kept, so that another try of the work can charge. */
@@ -212,8 +220,11 @@ export class Queue {
     );
   }
 
-  /** A pending charge without a file is reported at once, because its caller may have gone, or may discard the error. */
-  async #send(kept: Kept): Promise<Charge> {
+  /**
+   * A pending charge without a file is reported at once, because its caller may have gone, or may
+   * discard the error. If its work may still fail, it is only logged, because a service repeats what is reported.
+   */
+  async #send(kept: Kept, mayBeWithdrawn: boolean): Promise<Charge> {
     if (kept.isPending) {
       if (this.#directory) await this.#save(kept);
       await this.outage.ask(() => this.#try(kept), undefined, showsOutage(kept)).catch(() => {}); // the charge has the error
@@ -223,13 +234,20 @@ export class Queue {
     }
     if (!kept.charge.pending || kept.file) return kept.charge;
     const charge = unsaved(kept);
-    await this.#reportUnsaved(kept);
+    this.#logUnsaved(kept, warn);
+    if (!mayBeWithdrawn) await this.#reportUnsaved(kept);
     return charge;
+  }
+
+  #logUnsaved(kept: Kept, log: typeof warn): void {
+    if (!kept.isLogged) log(unsaved(kept).error!.message);
+    kept.isLogged = true;
   }
 
   async #reportUnsaved(kept: Kept, log = warn): Promise<void> {
     if (kept.isReported) return;
     kept.isReported = true;
+    this.#logUnsaved(kept, log);
     await this.#report(unsaved(kept), log);
   }
 
@@ -308,7 +326,7 @@ export class Queue {
 
   async #report(charge: Charge, log = warn): Promise<void> {
     this.#uncharged++;
-    log(charge.pending ? charge.error!.message : describeLoss(charge));
+    if (!charge.pending) log(describeLoss(charge));
     try {
       await this.#onUncharged?.(charge);
     } catch (error) {

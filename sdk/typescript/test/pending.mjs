@@ -40,8 +40,8 @@ test("a charge whose error is caught in the hold's function is still sent", asyn
   assert.deepEqual([await available(account), (await ballast.getHold(account)).state], ["99.60", "captured"]);
 });
 
-test("a charge whose error leaves the hold's function is sent only by repeatCharge", async (t) => {
-  const [account, { client, state }] = [await funded(), await failing(t)];
+test("a charge whose error leaves the hold's function is no loss, and is sent only by repeatCharge", async (t) => {
+  const [account, { client, state, losses }] = [await funded(), await failing(t)];
   const work = (hold) => {
     state.isAway = true;
     return hold.charge("0.40");
@@ -50,9 +50,36 @@ test("a charge whose error leaves the hold's function is sent only by repeatChar
   assert.ok(error instanceof PendingChargeError);
   state.isAway = false;
   await client.close(); // it would make a last try
-  assert.equal((await ballast.getAccount(account)).posted, "100.00");
+  assert.deepEqual([(await ballast.getAccount(account)).posted, losses], ["100.00", []]);
   await client.repeatCharge(error.request);
   assert.equal(await available(account), "99.60");
+});
+
+for (const [name, wrap] of Object.entries({
+  "a cause": (cause) => new Error("the tool failed", { cause }),
+  "a part of an AggregateError": (error) => new AggregateError([error]),
+  "a suppressed error": (error) => new SuppressedError(new Error("the disposal failed"), error),
+})) {
+  test(`a charge is sent no more if its error leaves the hold's function as ${name}`, async (t) => {
+    const [account, { client, state, losses }] = [await funded(), await failing(t)];
+    const work = (hold) => {
+      state.isAway = true;
+      return hold.charge("0.40").catch((error) => Promise.reject(wrap(error)));
+    };
+    await assert.rejects(client.hold(account, "1.00", work));
+    state.isAway = false;
+    await client.close();
+    assert.deepEqual([(await ballast.getAccount(account)).posted, losses], ["100.00", []]);
+  });
+}
+
+test("a charge that comes after the hold's function is reported at once", async (t) => {
+  const [account, { client, state, losses }] = [await funded(), await failing(t)];
+  const ended = await client.hold(account, "1.00", (hold) => hold);
+  state.isAway = true;
+  await assert.rejects(ended.charge("0.40"), PendingChargeError);
+  assert.deepEqual(losses, ["0.40"]);
+  await client.close();
 });
 
 test("a meter closes quietly if its charge waits in the directory", async (t) => {

@@ -54,11 +54,15 @@ def checked_timeout(timeout: Duration | None) -> timedelta:
 
 
 def _is_pending_charge(error: object, id: str) -> bool:
-    """Looks into groups too, because a TaskGroup wraps the errors of its tasks."""
-    if isinstance(error, PendingChargeError):
-        return error.id == id
-    inner = getattr(error, "exceptions", None)
-    return isinstance(inner, tuple) and any(_is_pending_charge(one, id) for one in inner)
+    """Looks into groups and causes too, because a TaskGroup or a framework wraps the error that has ended the work."""
+    errors = [error]
+    for one in errors:
+        if isinstance(one, PendingChargeError) and one.id == id:
+            return True
+        group = getattr(one, "exceptions", None)
+        inner = [getattr(one, "__cause__", None), *(group if isinstance(group, tuple) else ())]
+        errors += [other for other in inner if not any(other is seen for seen in errors)]
+    return False
 
 
 def _still_pending(id: str) -> UnknownOutcomeError:
@@ -209,9 +213,17 @@ class OpenHold:
         """Notes the end of the block, with the error that leaves it. Returns True if `release` must follow."""
         self._opened_at = None
         self.stop_extending()
-        if error and _is_pending_charge(error, self.id) and self._queue.withdraw(self.id):
-            self._ended, self._kept = True, None  # a void would wait for the cluster again, so the hold expires
-        return not self._ended or self._ending.is_locked
+        if error and _is_pending_charge(error, self.id):
+            if self._queue.withdraw(self.id):
+                self._ended = True  # a void would wait for the cluster again, so the hold expires
+            if self._kept and not self._kept.file:
+                self._kept = None
+        return not self._ended or self._ending.is_locked or bool(self._kept and self._kept.is_unreported)
+
+    @property
+    def _is_in_block(self) -> bool:
+        """Reports whether the error of a pending charge can still leave the block."""
+        return self._of_block and self._opened_at is not None
 
     def bill(self, cost: Decimal, rounding: Rounding | None = None) -> Bill:
         return Bill(self.id, self._account, to_text(cost), self.state, self._details, rounding=rounding)
@@ -243,7 +255,8 @@ class OpenHold:
         async with self._ending:
             had_ended = self._ended
             try:
-                return await self._queue.send(self._hand_over(self.bill(cost, rounding), self._is_awaited))
+                kept = self._hand_over(self.bill(cost, rounding), self._is_awaited)
+                return await self._queue.send(kept, self._is_in_block)
             except InvalidRequestError:
                 self._take_back(had_ended)
                 raise
@@ -271,7 +284,7 @@ class OpenHold:
             # After an error the caller may charge in another way, so a capture is kept only if it has no hold to end.
             if fields.get("credit_account") or (not self._kept and self.state != "maybe"):
                 return await self._send_capture(fields)
-            charge = raise_if_unsaved(await self._queue.send(kept := self._keep_capture(fields)))
+            charge = raise_if_unsaved(await self._queue.send(kept := self._keep_capture(fields), self._is_in_block))
             if kept.applied:
                 return kept.applied
             raise charge.error if charge.error and not charge.pending else _still_pending(fields["id"])
@@ -305,9 +318,12 @@ class OpenHold:
             return await self._end(VOID_HOLD, self._details)
 
     async def release(self) -> None:
-        """Waits for the captures that were called, and voids the hold if it is still open."""
+        """Waits for the captures that were called, reports a pending charge, and voids the hold if it is still open."""
         try:
             async with self._ending:
+                if (kept := self._kept) and kept.is_unreported and not self._is_in_block:
+                    await enter_loop()
+                    self._queue.report_unsaved(kept)
                 # A void could overtake a capture whose outcome is unknown, and the work would be free.
                 if self._ended or self.unknown_capture:
                     return

@@ -93,6 +93,8 @@ class Kept:
     """Its file was written before the client knew its cluster."""
     is_deferred: bool = False
     """Its caller has gone on, so the queue sends it."""
+    is_logged: bool = False
+    """It has no file, and the log has its request."""
     is_reported: bool = False
     """It has no file, and `on_uncharged` has got its request."""
     wait: RefundWait = field(default_factory=RefundWait)
@@ -105,6 +107,11 @@ class Kept:
     def may_reject(self) -> bool:
         """Reports whether nothing but its caller's call can have sent the bill. Other workers adopt an old file."""
         return self.is_awaited and not self.is_deferred and not (self.file and time.time() - self.since >= ADOPT_AFTER)
+
+    @property
+    def is_unreported(self) -> bool:
+        """Reports whether the bill is pending and on no disk, and `on_uncharged` has not got its request."""
+        return self.charge.pending and not self.file and not self.is_reported
 
     def stop_awaiting(self) -> None:
         self.is_awaited = False
@@ -252,11 +259,12 @@ class Queue:
             log.warning("The hold %s could not be voided. If it is open, it will expire: %s", bill.id, error)
             return bill.outcome(error=error)
 
-    async def send(self, kept: Kept) -> Charge:
+    async def send(self, kept: Kept, may_be_withdrawn: bool = False) -> Charge:
         """Makes one try, and leaves further ones to the queue. Run it inline, or in a background task.
 
         It raises for a wrong cost that the caller can correct.
         A pending charge without a file is reported at once, because its caller may have gone, or may discard the error.
+        If its work may still fail, it is only logged, and the caller must call `withdraw` or `report_unsaved` later.
         """
         try:
             if self._is_kept(kept) and not self.outage.is_on:
@@ -272,7 +280,7 @@ class Queue:
         if not kept.charge.pending or kept.file:
             return kept.charge
         await enter_loop()
-        return self._report_unsaved(kept)
+        return self._log_unsaved(kept) if may_be_withdrawn else self.report_unsaved(kept)
 
     async def _try_briefly(self, kept: Kept) -> None:
         await enter_loop()
@@ -280,8 +288,16 @@ class Queue:
         if not trying.done() and kept.shows_outage:
             self.outage.note(is_away=True)
 
-    def _report_unsaved(self, kept: Kept) -> Charge:
+    def _log_unsaved(self, kept: Kept) -> Charge:
         unsaved = _unsaved(kept, self._is_kept(kept))
+        if not kept.is_logged:
+            kept.is_logged = True
+            log.error("%s", unsaved.error)
+        return unsaved
+
+    def report_unsaved(self, kept: Kept) -> Charge:
+        """Passes a pending charge that has no file to `on_uncharged`, once. Call it in an event loop."""
+        unsaved = self._log_unsaved(kept)
         if not kept.is_reported:
             kept.is_reported = True
             self._report(unsaved)
@@ -294,8 +310,8 @@ class Queue:
         if self._directory and kept.file:
             self._directory.owner.warn_once(kept.origin or self._directory.owner.origin(kept.home), kept.file)
         elif kept.is_deferred:  # otherwise its caller reports it
-            kept.is_reported = False
-            self._report_unsaved(kept)
+            kept.is_logged = kept.is_reported = False
+            self.report_unsaved(kept)
 
     async def _defer(self, kept: Kept) -> None:
         if self._is_kept(kept) and not kept.is_deferred:
@@ -396,9 +412,7 @@ class Queue:
 
     def _report(self, charge: Charge) -> None:
         self._uncharged += 1
-        if charge.pending:
-            log.error("%s", charge.error)
-        else:
+        if not charge.pending:
             _log_loss(charge)
         if self._settings.on_uncharged and _loop.own_thread():
             _callbacks.submit(lambda: self._call_on_uncharged(charge))
@@ -477,6 +491,8 @@ class Queue:
             under_way = [asyncio.create_task(self._send_deferred(is_last=False))]
             await asyncio.wait([*under_way, closing], return_when=asyncio.FIRST_COMPLETED)
         for kept in self._deferred():
+            if kept.is_unreported:  # its block is still open
+                self.report_unsaved(kept)
             if self._remove(kept) and not kept.file:
                 _log_loss(replace(kept.charge, uncharged=kept.bill.cost))
 
