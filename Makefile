@@ -177,7 +177,7 @@ nemesis-planted: ## Plant each known bug and expect the nemesis to catch it
 compat: $(TOOLBIN)/apidiff $(TOOLBIN)/buf ## Check what docs/compatibility.md promises: API, wire, commands, stored data, rolling upgrade
 	$(GO) test -count=1 -timeout 2h -parallel 3 -tags compat ./tests/compat $(ARGS)
 
-compat-all: compat ## The same, and the previous release's own tests of the libraries
+compat-all: compat ## The same, and the previous release's libraries, examples and recipes
 
 .PHONY: test-lab
 test-lab: $(TOOLBIN)/nfpm ## Three hosts with systemd, from the package (root): make test-lab RUN=TestUpgrade

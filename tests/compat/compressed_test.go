@@ -58,7 +58,7 @@ func TestCompressedHistory(t *testing.T) {
 	exported := func(p programs, m *testcluster.Member) (digest [sha256.Size]byte) {
 		must(t, testcluster.Until(u.ctx(), m.Name+" exports its history", func(ctx context.Context) error {
 			text, err := try(ctx, "", []string{"BALLAST_ENDPOINTS=" + writer.ClientAddress}, p.ballast(),
-				"export", "entries", "-", "--from", m.Name)
+				"export", "entries", "-", "--member", m.Name)
 			rows, _, _ := strings.Cut(text, "# whole") // the last line has the log's index
 			digest = sha256.Sum256([]byte(rows))
 			return err

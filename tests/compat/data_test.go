@@ -169,8 +169,8 @@ func (b book) awaitCondition(what string, check func() error) {
 func (b book) check010() {
 	b.t.Helper()
 	for _, name := range b.members {
-		b.checkCSV("balances.csv", "export", "accounts", "-", "--from", name)
-		b.checkCSV("entries.csv", "export", "entries", "-", "--from", name)
+		b.checkCSV("balances.csv", "export", "accounts", "-", "--member", name)
+		b.checkCSV("entries.csv", "export", "entries", "-", "--member", name)
 	}
 	b.checkJSON("accounts.json", nil, "account", "list", "--system")
 	b.checkJSON("alice.json", nil, "statement", "alice")
@@ -187,7 +187,7 @@ func (b book) checkBalances010() { b.checkCSV("balances.csv", "export", "account
 // checkBackup compares all that the backup of a later release has.
 func (b book) checkBackup() {
 	b.t.Helper()
-	b.checkCSV("entries.csv", "export", "entries", "-", "--from", b.members[0])
+	b.checkCSV("entries.csv", "export", "entries", "-", "--member", b.members[0])
 	b.checkJSON("accounts.json", nil, "account", "list", "--system")
 	b.checkJSON("alice.json", nil, "statement", "alice")
 	b.checkBoth("accounts.json")
@@ -198,7 +198,7 @@ func (b book) checkBackup() {
 func (b book) checkMembers() {
 	b.t.Helper()
 	for _, name := range b.members {
-		b.checkCSV("entries.csv", "export", "entries", "-", "--from", name, "--until", strconv.Itoa(b.release.backedUp))
+		b.checkCSV("entries.csv", "export", "entries", "-", "--member", name, "--until", strconv.Itoa(b.release.backedUp))
 	}
 	b.checkJSON("accounts-in-members.json", nil, "account", "list", "--system")
 	b.checkJSON("tokens.json", nil, "token", "list")

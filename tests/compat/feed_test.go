@@ -51,10 +51,6 @@ func TestOldReadersOfTheFeed(t *testing.T) {
 	before := credittest.Rows(t, continued, version)
 	current.sink(fresh, "--create")
 	current.sink(continued, "--batch", "7")
-	// The previous sink knows neither the mark of a pause nor a stated debt limit of 0, as the
-	// notes on upgrading say.
-	pgtest.Do(t, fresh, "UPDATE ballast.entries SET details = (details - 'pauses_top_ups') #- '{limits,zero_debt_limit}'")
-	pgtest.Do(t, continued, "UPDATE ballast.accounts SET debt_limit = 0.00 WHERE id = 'uma' AND debt_limit IS NULL")
 	checkSameTables(t, continued, fresh)
 	if slices.Equal(before, credittest.Rows(t, continued, version)) {
 		check() // the old sink can go on

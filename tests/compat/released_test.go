@@ -45,8 +45,9 @@ var (
 	v0110 = release{commit: "e5dd3642", clusterVersion: 10, lastEntry: time.Date(2027, 1, 4, 5, 18, 1, 0, time.UTC), backedUp: 65}
 	v0120 = release{commit: "c5f61429", clusterVersion: 11, lastEntry: time.Date(2027, 1, 4, 19, 34, 31, 0, time.UTC), backedUp: 80}
 	v0130 = release{commit: "3dc42bed", clusterVersion: 12, lastEntry: time.Date(2027, 1, 5, 11, 43, 59, 0, time.UTC), backedUp: 97}
+	v0140 = release{commit: "1d61376c", clusterVersion: 13, lastEntry: time.Date(2027, 1, 9, 2, 7, 56, 0, time.UTC), backedUp: 108}
 
-	releases = []release{v010, v020, v030, v040, v050, v060, v070, v080, v090, v0100, v0110, v0120, v0130}
+	releases = []release{v010, v020, v030, v040, v050, v060, v070, v080, v090, v0100, v0110, v0120, v0130, v0140}
 
 	previous = releases[len(releases)-1]
 )
@@ -170,18 +171,19 @@ func command(t *testing.T, dir, name string, args ...string) string {
 	return out
 }
 
-// runReleasedTests fails if a release's own tests fail twice. A race in such a test can be repaired
-// only in its successor in this tree, which gets no second run.
-func runReleasedTests(t *testing.T, dir string, env []string, name string, args ...string) {
+// runReleasedTests fails if a release's own tests fail twice, and returns what they print. A race
+// in such a test can be repaired only in its successor in this tree, which gets no second run.
+func runReleasedTests(t *testing.T, dir string, env []string, name string, args ...string) string {
 	t.Helper()
-	_, err := try(t.Context(), dir, env, name, args...)
+	out, err := try(t.Context(), dir, env, name, args...)
 	if err != nil {
 		t.Logf("the first run failed: %v", err)
-		_, err = try(t.Context(), dir, env, name, args...)
+		out, err = try(t.Context(), dir, env, name, args...)
 	}
 	if err != nil {
 		t.Error(err)
 	}
+	return out
 }
 
 // try runs a command in a directory, with more environment variables. What it says about a failure

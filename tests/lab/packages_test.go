@@ -24,7 +24,7 @@ const (
 )
 
 // The release that upgradeTests start from: the previous one.
-const releasedVersion, releasedCommit, releasedClusterVersion = "0.13.0", "3dc42bed", 12
+const releasedVersion, releasedCommit, releasedClusterVersion = "0.14.0", "1d61376c", 13
 
 var upgradeTests = []string{"TestApplyUpgrade", "TestBalancerAndUpgrade"}
 

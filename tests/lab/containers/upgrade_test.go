@@ -10,7 +10,7 @@ import (
 
 const (
 	// released is the commit of the previous release.
-	released = "3dc42bed"
+	released = "1d61376c"
 	// findings prints the checks of the doctor's warnings and critical findings.
 	findings = "{ " + ballast + `cluster doctor -o json || true; } | jq -r '.findings[] | select(.severity != "note") | .check'`
 	// activeArchiver prints the pod of the archiver that does not stand by.
