@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/admin/membership"
 )
 
 // agreeOnClock compares the wanted start of the test clock with the one that the cluster was made
@@ -21,18 +21,20 @@ func (r *record) agreeOnClock(wanted time.Time, dir string) error {
 		dir, r.Clock.Format(time.RFC3339Nano))
 }
 
-// bootstrapper creates a cluster with a test clock, or without one if start is zero.
-type bootstrapper struct {
-	*client.Operator
-	start time.Time
-}
-
-// Bootstrap implements forming.Operator.
-func (b bootstrapper) Bootstrap(ctx context.Context, endpoint string) error {
-	if b.start.IsZero() {
-		return b.Operator.Bootstrap(ctx, endpoint)
+// grantPermit lets the first member form the cluster, with a test clock if it is to have one.
+func (c *Cluster) grantPermit(ctx context.Context) (err error) {
+	operator, founder := c.client.Operator(), c.members[0].OperatorAddress
+	if c.record.Clock.IsZero() {
+		err = operator.Bootstrap(ctx, founder)
+	} else {
+		err = operator.BootstrapWithTestClock(ctx, founder, c.record.Clock)
 	}
-	return b.BootstrapWithTestClock(ctx, endpoint, b.start)
+	if err != nil { // the member closes its ports when it has formed the cluster, which may lose the answer
+		if status, _ := membership.AwaitOwn(ctx, operator, founder); len(status.GetMembers()) > 0 {
+			return nil
+		}
+	}
+	return err
 }
 
 // readTestClock reads the time of the test clock, if the cluster is to have one.

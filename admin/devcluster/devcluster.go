@@ -7,10 +7,11 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
+	"uuid"
 
 	"github.com/BurntSushi/toml"
 
@@ -18,6 +19,7 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/durable"
 	"github.com/ballastdb/ballast/internal/flock"
+	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -54,6 +56,9 @@ const (
 
 // formTimeout limits forming the cluster, from the members' first answers to a leader.
 const formTimeout = time.Minute
+
+// pollEvery is the pause between two questions to members that are forming their cluster.
+const pollEvery = 50 * time.Millisecond
 
 // Cluster is a running development cluster.
 type Cluster struct {
@@ -121,9 +126,12 @@ func (c *Cluster) start(ctx context.Context, dir string, config Config) (err err
 		return err
 	}
 	for i := range c.members {
-		if err := c.prepare(ctx, &c.members[i], config); err != nil {
+		if err := c.prepare(&c.members[i]); err != nil {
 			return err
 		}
+	}
+	if err := c.record.save(); err != nil { // the members' data will have its id
+		return err
 	}
 	options, err := c.configure(ctx, config)
 	if err != nil {
@@ -167,31 +175,13 @@ func lockDir(dir string) (flock.File, error) {
 	return file, nil
 }
 
-// prepare makes a member's directories. It initialises a member only once.
-func (c *Cluster) prepare(ctx context.Context, m *Member, config Config) error {
-	if err := durable.Mkdir(m.Dir, 0o755); err != nil {
-		return err
-	}
-	_, err := os.Stat(m.DataDir())
-	switch {
-	case c.record.initialised(m.Name) && err != nil:
+// prepare makes a member's folder, and checks that a member that had data still has it.
+func (c *Cluster) prepare(m *Member) error {
+	if _, err := os.Stat(m.DataDir()); err != nil && c.record.initialised(m.Name) {
 		return fmt.Errorf("%s has lost its data directory (%w). The member cannot start without its data, and is not replaced automatically. "+
 			"To start again with an empty cluster, remove %s", m.Name, err, filepath.Dir(m.Dir))
-	case !c.record.initialised(m.Name):
-		args := []string{"init", "--data-dir", m.DataDir(), "--cluster-id", c.record.ClusterID.String(), "--name", m.Name}
-		command := exec.CommandContext(ctx, config.Program, args...)
-		command.Env = memberEnvironment(os.Environ())
-		// An earlier run may have been interrupted after the initialisation and before it was
-		// recorded. Then init refuses, and the check of the data directory decides.
-		if output, failed := command.CombinedOutput(); failed != nil && err != nil {
-			return fmt.Errorf("initialise %s: %w\n%s", m.Name, failed, bytes.TrimSpace(output))
-		}
-		c.record.Initialised = append(c.record.Initialised, m.Name)
-		if err := c.record.save(); err != nil {
-			return err
-		}
 	}
-	return nil
+	return durable.Mkdir(m.Dir, 0o755)
 }
 
 // configure writes the members' configurations, and returns the options for an operator's client.
@@ -204,14 +194,25 @@ func (c *Cluster) configure(ctx context.Context, config Config) (options []clien
 		options = append(options, client.WithTLS(files.CA, files.Certificate, files.Key))
 	}
 	for _, m := range c.members {
-		if err := m.writeConfig(config); err != nil {
+		if err := m.writeConfig(config, c.record.ClusterID, c.peersOf(m)); err != nil {
 			return nil, err
 		}
 	}
 	return options, nil
 }
 
-func (m *Member) writeConfig(config Config) error {
+// peersOf returns the member addresses of the voters and of m. All peers of the first member become
+// voters, so a non-voter is missing there, and is added later.
+func (c *Cluster) peersOf(m Member) (peers []string) {
+	for _, peer := range c.members {
+		if peer.Voter || peer.Name == m.Name {
+			peers = append(peers, peer.MemberAddress)
+		}
+	}
+	return peers
+}
+
+func (m *Member) writeConfig(config Config, cluster uuid.UUID, peers []string) error {
 	withoutTLS := ""
 	if config.ListenHost != "" && !config.TLS {
 		withoutTLS = "anywhere"
@@ -225,6 +226,10 @@ func (m *Member) writeConfig(config Config) error {
 		OperatorAddress string `toml:"operator_address"`
 		HTTPAddress     string `toml:"http_address"`
 		RedisAddress    string `toml:"redis_address"`
+		ClusterID       string `toml:"cluster_id"`
+		Name            string `toml:"name"`
+		Peers           string `toml:"peers"`
+		Permit          string `toml:"permit"`
 		LogFormat       string `toml:"log_format"`
 		ClockStepLimit  string `toml:"clock_step_limit"` // a laptop may sleep for any time
 		ListenHost      string `toml:"listen_host,omitempty"`
@@ -234,6 +239,7 @@ func (m *Member) writeConfig(config Config) error {
 		Key             string `toml:"tls_key,omitempty"`
 	}{
 		m.DataDir(), m.ClientAddress, m.MemberAddress, m.OperatorAddress, m.HTTPAddress, m.RedisAddress,
+		cluster.String(), m.Name, strings.Join(peers, ","), "operator",
 		"text", "unlimited", config.ListenHost, withoutTLS, m.tls.CA, m.tls.Certificate, m.tls.Key,
 	})
 	if err != nil {
@@ -242,8 +248,7 @@ func (m *Member) writeConfig(config Config) error {
 	return durable.WriteFile(m.ConfigFile(), text.Bytes(), 0o644)
 }
 
-// form bootstraps the first member and joins the others, if that was not done before, and waits for
-// a leader.
+// form forms the cluster, if that was not done before, and waits for a leader.
 func (c *Cluster) form(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, formTimeout)
 	defer cancel()
@@ -270,10 +275,8 @@ func (c *Cluster) form(ctx context.Context) error {
 }
 
 func (c *Cluster) formMembers(ctx context.Context) error {
-	operator := c.client.Operator()
-	for i := range c.members {
-		m := &c.members[i]
-		status, err := membership.AwaitOwn(ctx, operator, m.OperatorAddress)
+	for i, m := range c.members {
+		status, err := membership.AwaitOwn(ctx, c.client.Operator(), m.OperatorAddress)
 		if err != nil {
 			return err
 		}
@@ -281,24 +284,16 @@ func (c *Cluster) formMembers(ctx context.Context) error {
 			return fmt.Errorf("%s answers for cluster %s, not for cluster %s: another process is using that port",
 				m.OperatorAddress, status.GetClusterId(), c.record.ClusterID)
 		}
-		switch {
-		case hasRole(status, m.Voter):
-		case i == 0 && !c.record.Bootstrapped:
-			err = membership.Bootstrap(ctx, bootstrapper{operator, c.record.Clock}, m.OperatorAddress)
-		default:
-			_, err = membership.Join(ctx, operator, m.OperatorAddress, m.Voter, membership.Silent)
-		}
-		if err != nil {
-			return fmt.Errorf("form the cluster with %s: %w", m.Name, err)
-		}
-		if i == 0 && !c.record.Bootstrapped {
-			c.record.Bootstrapped = true
-			if err := c.record.save(); err != nil {
-				return err
+		if i == 0 && !c.record.Bootstrapped && status.GetPhase() == ballastv1.Phase_PHASE_BLANK {
+			if err := c.grantPermit(ctx); err != nil {
+				return fmt.Errorf("form the cluster with %s: %w", m.Name, err)
 			}
 		}
 	}
 	if err := c.awaitLeader(ctx); err != nil {
+		return err
+	}
+	if err := c.awaitNewMembers(ctx); err != nil {
 		return err
 	}
 	if c.credentials != nil {
@@ -309,29 +304,57 @@ func (c *Cluster) formMembers(ctx context.Context) error {
 	return c.readTestClock(ctx)
 }
 
-// hasRole reports whether a member already sees itself in its intended role.
-func hasRole(status *ballastv1.StatusResponse, voter bool) bool {
-	return slices.ContainsFunc(status.GetMembers(), func(m *ballastv1.Member) bool {
-		return m.GetId() == status.GetId() && (!voter || m.GetRole() == ballastv1.Role_ROLE_VOTER)
-	})
+// awaitNewMembers adds the non-voters of a new cluster, waits until each member knows the addresses
+// of all voters, and records that the members have data.
+func (c *Cluster) awaitNewMembers(ctx context.Context) error {
+	operator := c.client.Operator()
+	for _, m := range c.members {
+		if c.record.initialised(m.Name) {
+			continue
+		}
+		if !m.Voter {
+			if _, err := membership.Add(ctx, operator, m.OperatorAddress, true, membership.Silent); err != nil {
+				return err
+			}
+		}
+		err := await(ctx, m.Name+" has not joined the cluster", func() bool {
+			status, _ := operator.Status(ctx, m.OperatorAddress) // a member closes its ports when it stops being blank
+			return knowsAll(status)
+		})
+		if err != nil {
+			return err
+		}
+		c.record.Initialised, c.record.Bootstrapped = append(c.record.Initialised, m.Name), true
+	}
+	return c.record.save()
+}
+
+// knowsAll reports whether a member lists its cluster's members, each with its client address.
+func knowsAll(status *ballastv1.StatusResponse) bool {
+	lacksAddress := func(m *ballastv1.Member) bool { return m.GetClientAddress() == "" }
+	return len(status.GetMembers()) > 0 && !slices.ContainsFunc(status.GetMembers(), lacksAddress)
 }
 
 func (c *Cluster) awaitLeader(ctx context.Context) error {
-	for {
+	return await(ctx, "no leader was elected", func() bool {
 		for _, answer := range c.client.Operator().StatusOfAll(ctx) {
 			if answer.Status.GetRaftState() == ballastv1.RaftState_RAFT_STATE_LEADER {
 				c.leader = answer.Status.GetName()
-				return nil
+				return true
 			}
 		}
-		timer := time.NewTimer(100 * time.Millisecond)
-		select {
-		case <-timer.C:
-		case <-ctx.Done():
-			timer.Stop()
-			return fmt.Errorf("no leader was elected: %w", ctx.Err())
+		return false
+	})
+}
+
+// await waits until a condition holds. otherwise begins the error if ctx ends first.
+func await(ctx context.Context, otherwise string, holds func() bool) error {
+	for !holds() {
+		if err := wait.For(ctx, pollEvery); err != nil {
+			return fmt.Errorf("%s: %w", otherwise, err)
 		}
 	}
+	return nil
 }
 
 // Dir returns the absolute path of the cluster's directory.

@@ -2,7 +2,6 @@ package devcluster
 
 import (
 	"bytes"
-	"context"
 	"fmt"
 	"math/rand/v2"
 	"net"
@@ -15,6 +14,7 @@ import (
 	"syscall"
 	"testing"
 	"time"
+	"uuid"
 
 	"go.uber.org/goleak"
 )
@@ -293,8 +293,7 @@ func TestLostDataIsRefused(t *testing.T) {
 	r.Initialised = []string{"node-1"}
 	c := &Cluster{record: r}
 	m := &Member{Name: "node-1", Dir: filepath.Join(dir, "node-1")}
-	if err := c.prepare(context.Background(), m, Config{Program: "/nonexistent/ballastd"}); err == nil ||
-		!strings.Contains(err.Error(), "has lost its data directory") {
+	if err := c.prepare(m); err == nil || !strings.Contains(err.Error(), "has lost its data directory") {
 		t.Fatalf("got %v", err)
 	}
 }
@@ -304,13 +303,15 @@ func TestConfigFile(t *testing.T) {
 		Name: "node-1", Dir: t.TempDir(), ClientAddress: "127.0.0.1:7401", MemberAddress: "127.0.0.1:7411", OperatorAddress: "127.0.0.1:7421",
 		HTTPAddress: "127.0.0.1:7431", RedisAddress: "127.0.0.1:7441",
 	}
-	if err := m.writeConfig(Config{}); err != nil {
+	cluster := uuid.New()
+	if err := m.writeConfig(Config{}, cluster, []string{"127.0.0.1:7411", "127.0.0.1:7412"}); err != nil {
 		t.Fatal(err)
 	}
 	got, err := os.ReadFile(m.ConfigFile())
 	want := fmt.Sprintf("# Written by ballast dev at every start.\ndata_dir = %q\nclient_address = \"127.0.0.1:7401\"\n"+
 		"member_address = \"127.0.0.1:7411\"\noperator_address = \"127.0.0.1:7421\"\nhttp_address = \"127.0.0.1:7431\"\nredis_address = "+
-		"\"127.0.0.1:7441\"\nlog_format = \"text\"\nclock_step_limit = \"unlimited\"\n", m.DataDir())
+		"\"127.0.0.1:7441\"\ncluster_id = %q\nname = \"node-1\"\npeers = \"127.0.0.1:7411,127.0.0.1:7412\"\npermit = \"operator\"\n"+
+		"log_format = \"text\"\nclock_step_limit = \"unlimited\"\n", m.DataDir(), cluster)
 	if err != nil || string(got) != want {
 		t.Fatalf("%s, %v; want %s", got, err, want)
 	}

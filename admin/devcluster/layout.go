@@ -1,6 +1,6 @@
-// Package devcluster runs a whole cluster on one machine for development. It makes the members'
-// data directories, starts one ballastd process for each on loopback, forms the cluster, and
-// restarts members that die.
+// Package devcluster runs a whole cluster on one machine for development. It starts one ballastd
+// process for each member on loopback, forms the cluster with peers and a permit, and restarts
+// members that die.
 package devcluster
 
 import (

@@ -49,8 +49,7 @@ const (
 	maxRecordLen  = 64 << 10
 )
 
-// loadRecord reads the record in dir, or starts a new one. The new record is saved when the first
-// member is made.
+// loadRecord reads the record in dir, or starts a new one. It does not save the new record.
 func loadRecord(dir string, wanted Shape) (*record, error) {
 	path := filepath.Join(dir, "cluster.json")
 	file, err := os.Open(path)

@@ -52,8 +52,9 @@ type BlankConfig struct {
 }
 
 const (
-	// stepEvery is the pause between two steps.
-	stepEvery = 250 * time.Millisecond
+	// The pause between two steps grows from firstPause to longestPause. Forming takes several
+	// steps, and members that start together should not wait long for each other.
+	firstPause, longestPause = 10 * time.Millisecond, 250 * time.Millisecond
 	// logEvery is the shortest time between two reasons in the log. A reason may differ at every
 	// step, because it quotes errors and the progress of other members.
 	logEvery = 5 * time.Second
@@ -88,8 +89,8 @@ func NewBlank(cfg BlankConfig) *Blank {
 
 // Run takes steps until raft can start on the volume, or until ctx ends.
 func (m *Blank) Run(ctx context.Context) {
-	for !m.Step(ctx) {
-		if wait.For(ctx, stepEvery) != nil {
+	for pause := firstPause; !m.Step(ctx); pause = min(pause+pause/8, longestPause) {
+		if wait.For(ctx, pause) != nil {
 			return
 		}
 	}

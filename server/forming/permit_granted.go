@@ -17,17 +17,20 @@ type granted struct {
 	content string
 }
 
-// Grant makes the permit "operator" exist; a spent one stays spent. It returns false for all other
+// NeedsGrant reports whether this is the permit "operator".
+func (p *Permit) NeedsGrant() bool {
+	_, ok := p.store.(*granted)
+	return ok
+}
+
+// Grant makes the permit "operator" exist; a spent one stays spent. It does nothing to other
 // permits.
-func (p *Permit) Grant() bool {
-	g, ok := p.store.(*granted)
-	if !ok {
-		return false
+func (p *Permit) Grant() {
+	if g, ok := p.store.(*granted); ok {
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		g.exists = true
 	}
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	g.exists = true
-	return true
 }
 
 func (g *granted) read(ctx context.Context) (string, error) { return g.writeIfEmpty(ctx, "") }

@@ -10,6 +10,7 @@ import (
 
 	"google.golang.org/grpc"
 
+	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/internal/connlimit"
 	"github.com/ballastdb/ballast/internal/version"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -26,15 +27,16 @@ import (
 )
 
 // awaitData keeps a member with peers blank until its data directory belongs to a cluster. It
-// returns at once if there are no peers, or if raft has run on the directory before.
-func awaitData(ctx context.Context, options Options) error {
+// returns at once if there are no peers, or if raft has run on the directory before. testClock is
+// the start of the test clock that an operator has asked for with the permit, or 0.
+func awaitData(ctx context.Context, options Options) (testClock int64, err error) {
 	c := options.Config
 	if len(c.Peers) == 0 {
-		return nil
+		return 0, nil
 	}
 	volume, err := offline.OpenVolume(c.DataDir, options.ConfiguredMember(), c.LogStore, options.Logger.Named("log"))
 	if err != nil {
-		return err
+		return 0, err
 	}
 	p := newProcess(options)
 	stage, err := volume.Stage()
@@ -42,17 +44,18 @@ func awaitData(ctx context.Context, options Options) error {
 	if errors.As(err, &refused) && refused.Problem == datadir.Locked { // wait for it as a normal start does
 		data := stores{process: p}
 		if err := errors.Join(data.openDataDir(ctx), p.undo.unwind(ctx)); err != nil {
-			return err
+			return 0, err
 		}
 		stage, _ = volume.Stage()
 	}
 	if stage != raftv1.Stage_STAGE_BLANK && stage != raftv1.Stage_STAGE_PREPARED {
-		return nil // a normal start says what is wrong, if anything
+		return 0, nil // a normal start says what is wrong, if anything
 	}
 	err = newFront(p, nil).runBlank(ctx, volume)
 	stop, cancel := context.WithTimeout(context.Background(), c.ShutdownTimeout)
 	defer cancel()
-	return errors.Join(err, p.undo.unwind(stop))
+	err = errors.Join(err, p.undo.unwind(stop))
+	return p.testClock.Load(), err
 }
 
 // ConfiguredMember returns which member the configuration, or else the certificate, says this is.
@@ -175,9 +178,17 @@ func (fr *front) blankStatus(member *forming.Blank) grpc.UnaryServerInterceptor 
 // grantPermit takes an operator's Bootstrap as the permit, if the configuration says so. The member
 // then forms the cluster only if all peers are blank, as with any permit.
 func (fr *front) grantPermit(ctx context.Context, request any, _ *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
-	if _, ok := request.(*ballastv1.BootstrapRequest); !ok || fr.Config.Permit == nil || !fr.Config.Permit.Grant() {
+	r, ok := request.(*ballastv1.BootstrapRequest)
+	if !ok || fr.Config.Permit == nil || !fr.Config.Permit.NeedsGrant() {
 		return next(ctx, request)
 	}
+	if at := r.GetTestClock(); at != 0 {
+		if err := format.CheckTestTime("test_clock", at); err != nil {
+			return nil, outcome.Invalid("%v", err)
+		}
+	}
+	fr.testClock.Store(r.GetTestClock()) // before the grant, which lets the member go on
+	fr.Config.Permit.Grant()
 	fr.Logger.Info("an operator has allowed this member to form the cluster")
 	return &ballastv1.BootstrapResponse{}, nil
 }

@@ -2,18 +2,22 @@ package node
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 	"uuid"
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/internal/testing/testaddr"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/config"
+	"github.com/ballastdb/ballast/server/forming"
 )
 
 // withPeers returns the configurations of three members without data, which have a valid permit.
@@ -74,4 +78,29 @@ func TestBlankMembersFormJoinAndStop(t *testing.T) {
 	if !errors.As(err, new(*config.Error)) || !strings.Contains(err.Error(), "belongs to member node-2") {
 		t.Errorf("a start on another member's volume: %v", err)
 	}
+}
+
+func TestAnOperatorsPermitBringsATestClock(t *testing.T) {
+	c := withPeers(t)[0]
+	var err error
+	c.Peers = c.Peers[:1]
+	c.Permit, err = forming.ParsePermit("operator")
+	must(t, err)
+	r := start(t, c)
+	r.status(t) // it answers
+	operator := ballastv1.NewOperatorServiceClient(r.conn)
+	if _, err := operator.Bootstrap(t.Context(), &ballastv1.BootstrapRequest{TestClock: 1}); !strings.Contains(fmt.Sprint(err), "test_clock") {
+		t.Fatalf("a test clock in 1970: %v", err)
+	}
+	if _, err := c.Permit.Read(t.Context()); !errors.Is(err, forming.ErrNotGranted) {
+		t.Fatalf("after a refusal, the permit gives %v", err)
+	}
+	at := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC).UnixNano()
+	_, err = operator.Bootstrap(t.Context(), &ballastv1.BootstrapRequest{TestClock: at})
+	must(t, err)
+	eventually(t, "the cluster has its version", func() bool { return r.status(t).GetClusterVersion() == fsm.SupportedVersion })
+	if got := r.status(t).GetClock().GetTestTime(); got != at {
+		t.Errorf("the test clock is at %d, want %d", got, at)
+	}
+	r.end(t)
 }

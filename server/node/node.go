@@ -81,7 +81,8 @@ func Run(ctx context.Context, options Options) error {
 
 // runOnce is Run until the member is paused (pause.go), or must load a snapshot (reload.go).
 func runOnce(ctx context.Context, options Options, passed *reloads) error {
-	if err := awaitData(ctx, options); ctx.Err() != nil && errors.Is(err, context.Canceled) {
+	testClock, err := awaitData(ctx, options)
+	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
 		options.Logger.Info("stopped while blank")
 		return nil
 	} else if err != nil {
@@ -89,8 +90,9 @@ func runOnce(ctx context.Context, options Options, passed *reloads) error {
 	}
 	n := newNode(options)
 	n.reloads = passed
+	n.testClock.Store(testClock)
 	building := run(func(ctx context.Context) { n.Systemd.Starting(ctx, n.startProgress) })
-	err := n.build(ctx)
+	err = n.build(ctx)
 	_ = building() // it returns no error
 	if err != nil {
 		stop, cancel := context.WithTimeout(context.Background(), options.Config.ShutdownTimeout)

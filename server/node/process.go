@@ -46,6 +46,8 @@ type process struct {
 	started time.Time
 	// clusterClock is nil until raft runs.
 	clusterClock atomic.Pointer[leader.Clock]
+	// testClock is the start of the test clock of a cluster that this member forms, or 0.
+	testClock atomic.Int64
 	// starting answers callers until all parts have started.
 	starting *grpcserver.Starting
 	// reloads is what this run shares with the earlier and later runs of the process.

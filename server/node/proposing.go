@@ -31,6 +31,7 @@ func (pr *proposing) startWriting() error {
 		Own: pr.Host.Clock, Raft: pr.raft, LocalID: pr.id, Members: pr.transport, State: pr.machine, Logger: pr.Logger.Named("clock"),
 		StepLimit: pr.Config.ClockStepLimit,
 	})
+	pr.clock.StartAt(pr.testClock.Load()) // the founder is the first leader: no other member has a log
 	pr.clusterClock.Store(pr.clock)
 	pr.coalescer = commit.NewCoalescer(commit.CoalescerConfig{
 		Raft: pr.raft, Now: pr.clock.Now, Logger: pr.Logger.Named("coalescer"),

@@ -44,7 +44,7 @@ func TestACopyDoesNothingOutside(t *testing.T) {
 	production.run(0, []string{"ballast", "--timeout", "2m", "token", "create", "shop", "--role", "writer"})
 	production.run(0, []string{"ballast", "--timeout", "2m", "settings", "set", "journal_retention_time=400d", "--forget"})
 	production.run(0, archiveLine("run", target))
-	b := connect(t, testcluster.Start(t, testcluster.Options{Members: 1}), false)
+	b := connect(t, testcluster.Start(t, testcluster.Options{Members: 1, ByHand: true}), false)
 	b.restoreAgain(target)
 	b.spend(records, 0)
 	own := t.TempDir()

@@ -270,7 +270,7 @@ func TestADrillLeavesProductionsTablesAlone(t *testing.T) {
 	production.sink(database, "ballast")
 	before := production.dump(database, "ballast", "")
 
-	drill := connect(t, testcluster.Start(t, testcluster.Options{Members: 1}), false)
+	drill := connect(t, testcluster.Start(t, testcluster.Options{Members: 1, ByHand: true}), false)
 	drill.open()
 	drill.sink(database, "stranger")
 	drill.restoreAgain(target)
@@ -279,7 +279,7 @@ func TestADrillLeavesProductionsTablesAlone(t *testing.T) {
 	drill.wantBalances(map[string]int64{account(0): 100}, &processor{})
 	wantSameTables(t, drill.dump(database, "ballast", ""), before)
 
-	twin := connect(t, testcluster.Start(t, testcluster.Options{Members: 1}), false)
+	twin := connect(t, testcluster.Start(t, testcluster.Options{Members: 1, ByHand: true}), false)
 	twin.restoreAgain(target)
 	twin.run(1, append(line, "--schema", "stranger", "--take-tables"), "neither this cluster nor")
 
@@ -332,7 +332,7 @@ func TestALedgerOnStandbyKeepsAnotherClustersPayments(t *testing.T) {
 	records := old.withCards(client.TopUpPolicy{Amount: 50_00})
 	old.run(0, []string{"ballast", "--timeout", "2m", "ledger", "standby", "usd"})
 	old.run(0, []string{"ballast", "--timeout", "2m", "backup", file})
-	moved := connect(t, testcluster.Start(t, testcluster.Options{Members: 1}), false)
+	moved := connect(t, testcluster.Start(t, testcluster.Options{Members: 1, ByHand: true}), false)
 	moved.restoreAgain(file)
 	moved.run(0, []string{"ballast", "--timeout", "2m", "ledger", "standby", "usd", "--off"})
 	must(t, moved.client.Operator().AllowWorkers(moved.ctx))
@@ -356,7 +356,7 @@ func TestALedgerOnStandbyKeepsAnotherClustersPayments(t *testing.T) {
 func TestFinishRestoreAsksForTheRaise(t *testing.T) {
 	t.Parallel()
 	const file = "../compat/testdata/295f951c/cluster.backup"
-	b := connect(t, testcluster.Start(t, testcluster.Options{Members: 1}), false)
+	b := connect(t, testcluster.Start(t, testcluster.Options{Members: 1, ByHand: true}), false)
 	b.restoreAgain(file)
 	line := finishLine(file, "--no-lookups")
 	b.run(1, append(line, "--yes"), "add --raise-version")

@@ -50,6 +50,7 @@ func account(i int) string { return fmt.Sprintf("account-%d", i%accounts) }
 
 func openBank(t *testing.T, options testcluster.Options) *bank {
 	t.Helper()
+	options.ByHand = !options.Peers // most tests restore into the members' data directories
 	b := connect(t, testcluster.Start(t, options), options.TLS)
 	b.open()
 	return b

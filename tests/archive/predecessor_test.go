@@ -27,7 +27,7 @@ const (
 // another starts a cluster of one member with a new id, and without any entries.
 func another(t *testing.T) *bank {
 	t.Helper()
-	return connect(t, testcluster.Start(t, testcluster.Options{Members: 1}), false)
+	return connect(t, testcluster.Start(t, testcluster.Options{Members: 1, ByHand: true}), false)
 }
 
 func (b *bank) firstHistory() string { return b.cluster.ID.String() + ".0" }

@@ -136,7 +136,7 @@ func (b *bank) awaitStatus(pattern string) {
 
 func TestRestore(t *testing.T) {
 	t.Parallel()
-	b, to := openBank(t, testcluster.Options{Members: 1}), startNATS(t, "").withStream(jetstream.StreamConfig{})
+	b, to := openBank(t, testcluster.Options{ByHand: true, Members: 1}), startNATS(t, "").withStream(jetstream.StreamConfig{})
 	_, name := b.startSink(to, "kept")
 	kept := b.awaitSaved(name)
 	backup := filepath.Join(t.TempDir(), "backup")

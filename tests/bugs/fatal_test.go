@@ -113,7 +113,7 @@ func configOf(m *testcluster.Member) string { return filepath.Join(m.Dir, "balla
 func crashRecord(m *testcluster.Member) string { return filepath.Join(m.DataDir(), "crash") }
 
 func TestARepairedProgramKeepsEveryWrite(t *testing.T) {
-	b := openBank(t, testcluster.Options{TLS: true})
+	b := openBank(t, testcluster.Options{ByHand: true, TLS: true})
 	b.credit("ann", 12_300)
 	crashed, message := b.crash(b.submitFatalGroup)
 	wantParts(t, message, "log entry ", `operation "job-1"`, "kind hold", "olga", `group that begins with "gift"`,
@@ -140,7 +140,7 @@ func TestARepairedProgramKeepsEveryWrite(t *testing.T) {
 }
 
 func TestAPanicInTheJournalIsAFatalEntryToo(t *testing.T) {
-	b := openBank(t, testcluster.Options{Members: 1})
+	b := openBank(t, testcluster.Options{ByHand: true, Members: 1})
 	backup := filepath.Join(t.TempDir(), "bank.backup")
 	b.run(0, []string{"ballast", "backup", backup})
 	b.credit("ann", 500)

@@ -113,7 +113,7 @@ func (b *bank) awaitBalance(account string, want int64) {
 
 func TestTheRunbookRestoresEveryBalanceAndChargesNoCardTwice(t *testing.T) {
 	slow.Test(t)
-	b := openBank(t, testcluster.Options{TLS: true})
+	b := openBank(t, testcluster.Options{ByHand: true, TLS: true})
 	processor := &cards{paid: map[string]bool{}, charges: map[string]int{}}
 	shop := httptest.NewServer(processor)
 	defer shop.Close()

@@ -20,7 +20,7 @@ func TestTheOnlyMemberIsReplaced(t *testing.T) {
 
 // A removal that is refused leaves the leader where it is.
 func TestRefusedRemovalMovesNoLeader(t *testing.T) {
-	b := openBank(t, testcluster.Options{Members: 2})
+	b := openBank(t, testcluster.Options{ByHand: true, Members: 2})
 	program := ballastProgram(t)
 	leader := b.leader()
 	wantBallast(b, program, 1, []string{"members", "remove", leader.Name}, "alone would remain")

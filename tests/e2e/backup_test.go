@@ -35,7 +35,7 @@ func TestBackupAndRestore(t *testing.T) {
 }
 
 func testBackupAndRestore(t *testing.T, rows [][]string) {
-	b := openBank(t, testcluster.Options{})
+	b := openBank(t, testcluster.Options{ByHand: true})
 	program := ballastProgram(t)
 	must(t, os.Link(b.cluster.Program(), filepath.Join(filepath.Dir(program), "ballastd")))
 	_, _, err := b.client.Operator().RaiseClusterVersion(b.ctx(), 0)
@@ -225,7 +225,7 @@ func (b *bank) checkWhoIsAsked(program, file string, about backup.About) {
 	before, err := os.ReadFile(file)
 	must(t, err)
 	wantBallast(b, program, 1, []string{"backup", file}, "exists and is kept")
-	wantBallast(b, program, 0, []string{"backup", file + ".2", "--newest", "--from", leader.Name}, leader.Name)
+	wantBallast(b, program, 0, []string{"backup", file + ".2", "--newest", "--member", leader.Name}, leader.Name)
 	wantBallast(b, program, 0, []string{"backup", file + ".2", "--newest", "--force"})
 	again, err := os.ReadFile(file)
 	must(t, err)

@@ -35,7 +35,7 @@ func TestSmallMembersCarryABusyWeek(t *testing.T) {
 	disk, err := os.MkdirTemp("/var/tmp", "ballast-test-") //nolint:usetesting // t.TempDir may be in memory, which would count
 	must(t, err)
 	t.Cleanup(func() { must(t, os.RemoveAll(disk)) })
-	b := newBank(t, testcluster.Options{Dir: disk, Config: map[string]string{"log_level": "info"}})
+	b := newBank(t, testcluster.Options{ByHand: true, Dir: disk, Config: map[string]string{"log_level": "info"}})
 	program := ballastProgram(t)
 	// The week passes in minutes. An hour of log would reach back to the cluster's first entry.
 	wantBallast(b, program, 0, []string{"settings", "set", "log_retention_time=10s"})

@@ -38,7 +38,7 @@ func awaitReport(
 func TestAMemberNeverLoadsACertificateThatCutsItOff(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	cluster := testcluster.Start(t, testcluster.Options{Members: 2, TLS: true, SharedHosts: []string{"bank.example"}})
+	cluster := testcluster.Start(t, testcluster.Options{ByHand: true, Members: 2, TLS: true, SharedHosts: []string{"bank.example"}})
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	m := cluster.Member(2)

@@ -28,7 +28,7 @@ func TestStatusNamesAFollowerThatIsCutOff(t *testing.T) {
 
 // Both followers replicate, but they could not elect a leader.
 func TestFollowersThatCannotReachEachOtherAreNoSpare(t *testing.T) {
-	b := openBank(t, testcluster.Options{})
+	b := openBank(t, testcluster.Options{ByHand: true})
 	leader := b.leader()
 	followers := slices.DeleteFunc(slices.Clone(b.cluster.Members), func(m *testcluster.Member) bool { return m == leader })
 	must(t, errors.Join(b.cluster.Cut(followers[0], followers[1]), b.cluster.Cut(followers[1], followers[0])))

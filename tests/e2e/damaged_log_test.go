@@ -33,7 +33,8 @@ func eachLogStore(t *testing.T, members int, test func(t *testing.T, b *bank)) {
 	t.Parallel()
 	for _, kind := range logStores() {
 		t.Run(kind, func(t *testing.T) {
-			test(t, openBank(t, testcluster.Options{Members: members, Config: map[string]string{"log_store": kind, "log_level": "debug"}}))
+			config := map[string]string{"log_store": kind, "log_level": "debug"}
+			test(t, openBank(t, testcluster.Options{ByHand: true, Members: members, Config: config}))
 		})
 	}
 }

@@ -1,8 +1,10 @@
 package e2e
 
 import (
+	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -26,4 +28,17 @@ func TestDevNamesTheConsoleAndStopsAtCtrlC(t *testing.T) {
 	wantHTTP(t, "GET", console[1], "", 200, "<html")
 	must(t, syscall.Kill(p.PID(), syscall.SIGINT))
 	p.WantExit(0, "stopped; the data stay in")
+}
+
+func TestDevFormsOnceWithItsNonVoterAndItsTestClock(t *testing.T) {
+	t.Parallel()
+	program, dir := filepath.Join(testbuild.Programs(t, "ballast", "ballastd"), "ballast"), t.TempDir()
+	for _, run := range []string{"first", "second"} {
+		d := fixture.StartDev(t, program, nil, "--dir", dir, "--port", "0", "--nodes", "2", "--non-voters", "1", "--clock", "2027-01-01")
+		out, err := exec.CommandContext(t.Context(), program, "members", "list", "--endpoints", d.Endpoints).CombinedOutput()
+		if strings.Count(string(out), "node-") != 3 || strings.Count(string(out), "non-voter") != 1 || d.Clock != "2027-01-01T00:00:00Z" {
+			t.Errorf("in the %s run, the clock is at %q, and the members are (%v):\n%s", run, d.Clock, err, out)
+		}
+		d.Stop()
+	}
 }

@@ -39,7 +39,7 @@ func TestHungLogEndsTheProcess(t *testing.T) {
 // A wiped disk under an old name is another member: it ends as soon as the leader has told it that
 // its name is taken, nothing that it lacks is lost, and the commands that it names lead out.
 func TestWipedMemberIsNotTakenForTheOldOne(t *testing.T) {
-	b := openBank(t, testcluster.Options{})
+	b := openBank(t, testcluster.Options{ByHand: true})
 	program := ballastProgram(t)
 	b.credit(4)
 	wiped := b.followers()[0]

@@ -90,7 +90,7 @@ func (s *secured) finds(ctx context.Context, findings map[string]string) {
 // has is of use, and has no key in it and nothing of accounts.
 func TestDoctorAndDebugBundle(t *testing.T) {
 	t.Parallel()
-	cluster := testcluster.Start(t, testcluster.Options{TLS: true})
+	cluster := testcluster.Start(t, testcluster.Options{ByHand: true, TLS: true})
 	files, err := cluster.Issue(tlsauth.Operator, "me")
 	must(t, err)
 	s := &secured{t: t, cluster: cluster, program: ballastProgram(t), files: files}

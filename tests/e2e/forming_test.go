@@ -279,3 +279,19 @@ func TestARunningMemberSpendsAPermitThatWasMadeAgain(t *testing.T) {
 	b.loseVolume(only)
 	b.wantBlank(only, "this cluster existed: restore it")
 }
+
+func TestMembersWithoutPeersAreFormedByCommands(t *testing.T) {
+	t.Parallel()
+	cluster, err := testcluster.New(t.Context(), testcluster.Options{Members: 2, Dir: t.TempDir()}) // runs ballastd init
+	must(t, err)
+	t.Cleanup(func() { must(t, cluster.Close()) })
+	must(t, cluster.StartAll())
+	b, program := &bank{t: t, cluster: cluster}, ballastProgram(t)
+	first, second := cluster.Member(1), cluster.Member(2)
+	must(t, errors.Join(first.WaitAnswers(b.ctx()), second.WaitAnswers(b.ctx())))
+
+	wantBallast(b, program, 0, []string{"cluster", "bootstrap", "--node", first.OperatorAddress})
+	wantBallast(b, program, 1, []string{"cluster", "bootstrap", "--node", second.OperatorAddress}, "ballast members add")
+	wantBallast(b, program, 0, []string{"members", "add", second.OperatorAddress}, "votes")
+	must(t, cluster.WaitVoters(b.ctx()))
+}

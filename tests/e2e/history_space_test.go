@@ -46,7 +46,7 @@ func isCompressed(m *testcluster.Member) error {
 // A restore must fit on a disk like the one that the history came from.
 func TestHistoryIsRestoredCompressed(t *testing.T) {
 	slow.Test(t)
-	b := openBank(t, testcluster.Options{Members: 1})
+	b := openBank(t, testcluster.Options{ByHand: true, Members: 1})
 	run, archive := operatorOf(b), t.TempDir()
 	backup := filepath.Join(t.TempDir(), "backup")
 	b.finishSegment()

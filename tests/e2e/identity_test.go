@@ -44,7 +44,7 @@ func copyDir(ctx context.Context, from, to string) error {
 // A disk that was rolled back to an older copy has forgotten what it promised: it does not come
 // back, however often it is started.
 func TestRolledBackDiskIsRefused(t *testing.T) {
-	b := openBank(t, testcluster.Options{})
+	b := openBank(t, testcluster.Options{ByHand: true})
 	b.credit(4)
 	back := b.followers()[0]
 	must(t, back.Stop(b.ctx()))
@@ -66,7 +66,7 @@ func TestRolledBackDiskIsRefused(t *testing.T) {
 
 // A member that was removed ends, whether it runs or was away meanwhile; the others go on.
 func TestRemovedMemberIsRefused(t *testing.T) {
-	b := openBank(t, testcluster.Options{Members: 4})
+	b := openBank(t, testcluster.Options{ByHand: true, Members: 4})
 	program := ballastProgram(t)
 	b.credit(4)
 	followers := b.followers()
@@ -89,7 +89,7 @@ func TestRemovedMemberIsRefused(t *testing.T) {
 // Two of three disks are lost for good: the third goes on with all that it has, two new members
 // join, and a member of the old history that comes back after all is refused.
 func TestRecoveryFromALostMajority(t *testing.T) {
-	b := openBank(t, testcluster.Options{})
+	b := openBank(t, testcluster.Options{ByHand: true})
 	program := ballastProgram(t)
 	b.credit(8)
 	b.checkEqual()

@@ -99,7 +99,7 @@ const (
 func newStorm(t *testing.T) *storm {
 	declared, err := filepath.Abs("../redis/testdata/scripts.toml")
 	must(t, err)
-	b := openBank(t, testcluster.Options{Redis: true, Config: map[string]string{
+	b := openBank(t, testcluster.Options{ByHand: true, Redis: true, Config: map[string]string{
 		"redis_keys": "credits:{account}", "redis_scripts": declared, "redis_plain_writes": "all",
 	}})
 	must(t, testcluster.Until(b.ctx(), "the cluster version is raised", func(ctx context.Context) error {

@@ -105,7 +105,7 @@ func (b *bank) wantLabels(want map[string]string) {
 
 // One member is restored from a backup, and two new ones join it.
 func TestLabelsAfterARestoreAndOnNewMembers(t *testing.T) {
-	b := openBank(t, testcluster.Options{Members: 1})
+	b := openBank(t, testcluster.Options{ByHand: true, Members: 1})
 	long := strings.Repeat("ü", 100)
 	b.label("account-0", map[string]string{"plan": "pro", "name": long, "trial": "yes"})
 	b.label("account-1", map[string]string{"plan": "free"})

@@ -9,7 +9,7 @@ import (
 )
 
 func TestOKToStop(t *testing.T) {
-	b := openBank(t, testcluster.Options{})
+	b := openBank(t, testcluster.Options{ByHand: true})
 	leader := b.leader()
 	followers := slices.DeleteFunc(slices.Clone(b.cluster.Members), func(m *testcluster.Member) bool { return m == leader })
 	rollout := func(code int, text string, kept ...*testcluster.Member) {

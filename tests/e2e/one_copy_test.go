@@ -37,7 +37,7 @@ func TestOneGoodCopyIsEnough(t *testing.T) {
 
 func oneGoodCopyIsEnough(t *testing.T, seed uint64) {
 	config := map[string]string{"log_level": "debug", "log_store": []string{"boltdb", "wal"}[seed%2]}
-	b := openBank(t, testcluster.Options{Program: *rotProgram, Config: config})
+	b := openBank(t, testcluster.Options{ByHand: true, Program: *rotProgram, Config: config})
 	program, r := ballastProgram(t), rand.New(rand.NewPCG(seed, 0))
 	rounds, kinds := []int{3}, []string{rot.Page, rot.Plain, rot.CoveredEntry, rot.LogEntry} // how many members are stopped
 	if slow.Enabled() {
@@ -122,7 +122,7 @@ func (b *bank) awaitLogs() {
 // exportOf returns all entries, as one member exports them.
 func exportOf(b *bank, program string, m *testcluster.Member) ([]byte, error) {
 	path := filepath.Join(b.t.TempDir(), "entries.csv")
-	if out, code := ballast(b, program, "export", "entries", path, "--from", m.Name); code != 0 {
+	if out, code := ballast(b, program, "export", "entries", path, "--member", m.Name); code != 0 {
 		return nil, errors.New(out)
 	}
 	data, err := os.ReadFile(path)

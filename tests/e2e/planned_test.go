@@ -11,7 +11,7 @@ import (
 )
 
 func TestOnlyAnEditByHandIsDrift(t *testing.T) {
-	b := openBank(t, testcluster.Options{Members: 1})
+	b := openBank(t, testcluster.Options{ByHand: true, Members: 1})
 	m := b.leader()
 	path := filepath.Join(m.Dir, "ballastd.toml")
 	original, err := os.ReadFile(path)

@@ -182,7 +182,7 @@ func TestTestClockIsRestoredFromABackup(t *testing.T) {
 }
 
 func TestOtherClustersGetNoTestClock(t *testing.T) {
-	b := openBank(t, testcluster.Options{Members: 1, HTTP: true})
+	b := openBank(t, testcluster.Options{ByHand: true, Members: 1, HTTP: true})
 	m := b.cluster.Member(1)
 	if err := b.client.Operator().BootstrapWithTestClock(b.ctx(), m.OperatorAddress, time.Now().AddDate(9, 0, 0)); err == nil {
 		t.Error("a cluster in use was bootstrapped with a test clock")

@@ -114,7 +114,7 @@ func strangers(ctx context.Context, t *testing.T, cluster *testcluster.Cluster) 
 // nothing.
 func TestReloadWithoutRestart(t *testing.T) {
 	t.Parallel()
-	cluster := testcluster.Start(t, testcluster.Options{TLS: true, Config: map[string]string{"log_level": "info"}})
+	cluster := testcluster.Start(t, testcluster.Options{ByHand: true, TLS: true, Config: map[string]string{"log_level": "info"}})
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	m := cluster.Member(2)
@@ -171,7 +171,7 @@ func TestRenewedCertificateIsUsedWithoutASignal(t *testing.T) {
 // now. The doctor advises on restarts, so a member must check the latter for it.
 func TestExamineChecksTheCertificateOfTheNextStart(t *testing.T) {
 	t.Parallel()
-	cluster := testcluster.Start(t, testcluster.Options{Members: 1, TLS: true})
+	cluster := testcluster.Start(t, testcluster.Options{ByHand: true, Members: 1, TLS: true})
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	m, operator := cluster.Member(1), dial(t, cluster, tlsauth.Operator).Operator()

@@ -161,7 +161,7 @@ func (s *shop) startWorkers(t *testing.T, endpoint string) (await func()) {
 func TestCallersStayInTheirCluster(t *testing.T) {
 	t.Parallel()
 	all := withJava(t, libraries(t))
-	s := openShop(t, testcluster.Options{})
+	s := openShop(t, testcluster.Options{ByHand: true})
 	first, second := s.cluster.Member(1), s.cluster.Member(2)
 	must(t, s.cluster.MakeLeader(t.Context(), second)) // so Go's library learns the address from a hint too
 	payers := s.newPayers(t, all, "payer", 2*time.Second, "http://"+first.HTTPAddress, first.ClientAddress)

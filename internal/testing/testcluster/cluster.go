@@ -67,8 +67,13 @@ type Options struct {
 	SharedHosts []string
 	// CertificateAge backdates the certificates, for members whose clocks start in the past.
 	CertificateAge time.Duration
-	// Peers makes members start on empty volumes, and form by themselves with a permit.
+	// Peers makes members start on empty volumes, and form by themselves with a permit, as in
+	// production. Start sets it, unless the options have ByHand, NonVoters, Idle or Clock.
 	Peers bool
+	// ByHand makes Start use ballastd init and a bootstrap, and configure no peers. It is for tests
+	// that add members, or replace their data or configuration, and expect no member to join by
+	// itself.
+	ByHand bool
 	// Clock gives the cluster a test clock that starts at this time. It does not work with Peers.
 	Clock time.Time
 }

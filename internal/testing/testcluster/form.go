@@ -20,13 +20,15 @@ const (
 	logLines = 80
 )
 
-// Start makes a cluster in the test's temporary directory and forms it: the first member
-// bootstraps, the others join and are promoted. The cluster ends with the test. If the test failed,
-// the members' logs are shown.
+// Start makes a cluster in the test's temporary directory and forms it. The first member leads
+// first. The cluster ends with the test. If the test failed, the members' logs are shown.
 func Start(t testing.TB, options Options) *Cluster {
 	t.Helper()
 	if options.Dir == "" {
 		options.Dir = t.TempDir()
+	}
+	if !options.ByHand && options.NonVoters+options.Idle == 0 && options.Clock.IsZero() {
+		options.Peers = true
 	}
 	// Builds ballastd, which on a busy machine may take longer than all the rest.
 	c, err := New(t.Context(), options)

@@ -88,3 +88,13 @@ func TestUntilEndsAtOnceWhereNothingCanBeHopedFor(t *testing.T) {
 		t.Fatalf("got %v after %d looks", err, looks)
 	}
 }
+
+func TestStartFormsWithAPermitAndTheFirstMemberLeads(t *testing.T) {
+	c := Start(t, Options{})
+	if leader, err := c.WaitLeader(t.Context()); err != nil || leader != c.Member(1) {
+		t.Errorf("the leader is %v: %v", leader, err)
+	}
+	if record, err := os.ReadFile(c.PermitPath()); !strings.Contains(string(record), c.ID.String()) {
+		t.Errorf("the permit has %q: %v", record, err)
+	}
+}
