@@ -27,9 +27,6 @@ type Operator interface {
 	Bootstrap(ctx context.Context, endpoint string) error
 	// AddMember adds a non-voter and returns the log index of the change. Repeating it is harmless.
 	AddMember(ctx context.Context, member *ballastv1.AddMemberRequest) (uint64, error)
-	// PromoteMember makes a non-voter a voter. It is refused while the member has not caught up
-	// and, without atOnce, while it is not stable.
-	PromoteMember(ctx context.Context, name string, atOnce bool) (uint64, error)
 }
 
 // pollEvery is the time between two status requests while waiting.
@@ -180,46 +177,6 @@ func Bootstrap(ctx context.Context, operator Operator, node string) error {
 		return fmt.Errorf("%s was bootstrapped, but is not the leader yet: %w", node, err)
 	}
 	return nil
-}
-
-// Join adds the member at an operator address to the cluster, and waits until it has caught up and
-// has the history. With vote, it also becomes a voter. After a failure at any point, call Join
-// again. It returns the member's name.
-func Join(ctx context.Context, operator Operator, node string, vote bool, say ProgressFunc) (name string, err error) {
-	self, err := Await(ctx, operator, node, say)
-	if err != nil {
-		return "", err
-	}
-	index, err := add(ctx, operator, self, !vote, "", say)
-	if err != nil {
-		return "", err
-	}
-	if _, err := awaitStatus(ctx, operator, node, func(s *ballastv1.StatusResponse) bool {
-		say(progressOf(s, true))
-		return roleOf(s) != ballastv1.Role_ROLE_UNSPECIFIED && s.GetCommitIndex() >= index
-	}); err != nil {
-		return "", fmt.Errorf("%s was added, but has not caught up yet: %w", self.GetName(), err)
-	}
-	if !vote {
-		return self.GetName(), awaitHistory(ctx, operator, node, say)
-	}
-	// Only the leader knows whether a member has caught up, and refuses until then.
-	err = retry(ctx, notYet, func() error {
-		_, err := operator.PromoteMember(ctx, self.GetName(), true)
-		if err != nil && notYet(err) {
-			say(self.GetName() + " waits for its vote: " + reason(err))
-		}
-		return err
-	})
-	if err != nil {
-		return "", fmt.Errorf("cannot promote %s, which was added as a non-voter: %w", self.GetName(), err)
-	}
-	if _, err := awaitStatus(ctx, operator, node, func(s *ballastv1.StatusResponse) bool {
-		return roleOf(s) == ballastv1.Role_ROLE_VOTER
-	}); err != nil {
-		return "", fmt.Errorf("%s was promoted, but does not report itself as a voter yet: %w", self.GetName(), err)
-	}
-	return self.GetName(), awaitHistory(ctx, operator, node, say)
 }
 
 // roleOf returns the answering member's role, as it sees it itself.

@@ -16,12 +16,11 @@ import (
 // fakeOperator is one member and the cluster that it joins. Each list of errors is used up, one a
 // call, then calls succeed.
 type fakeOperator struct {
-	self                       *ballastv1.StatusResponse
-	statusErrs, addErrs        []error
-	promoteErrs, bootstrapErrs []error
-	added                      []*ballastv1.AddMemberRequest
-	promotions                 int
-	others                     []client.MemberStatus
+	self                *ballastv1.StatusResponse
+	statusErrs, addErrs []error
+	bootstrapErrs       []error
+	added               []*ballastv1.AddMemberRequest
+	others              []client.MemberStatus
 }
 
 // A command waits for a member that starts, not for one that will never answer it.
@@ -76,17 +75,8 @@ func (o *fakeOperator) AddMember(_ context.Context, member *ballastv1.AddMemberR
 		return 0, err
 	}
 	o.setRole(ballastv1.Role_ROLE_NON_VOTER)
-	o.self.CommitIndex = 7
+	o.self.AppliedIndex, o.self.Phase = 7, ballastv1.Phase_PHASE_SERVING
 	return 7, nil
-}
-
-func (o *fakeOperator) PromoteMember(context.Context, string, bool) (uint64, error) {
-	o.promotions++
-	if err := take(&o.promoteErrs); err != nil {
-		return 0, err
-	}
-	o.setRole(ballastv1.Role_ROLE_VOTER)
-	return 8, nil
 }
 
 func (o *fakeOperator) setRole(role ballastv1.Role) {
@@ -108,19 +98,18 @@ func withTimeout(t *testing.T, d time.Duration) context.Context {
 	return ctx
 }
 
-// A join goes on through what passes: a member that starts, a cluster that elects, a member that is
-// not caught up.
-func TestJoin(t *testing.T) {
+func TestAddWaitsForAStartAndAnElection(t *testing.T) {
 	o := newFake()
 	o.statusErrs = []error{status(codes.Unavailable)}
 	o.addErrs = []error{status(codes.Unavailable)}
-	o.promoteErrs = []error{status(codes.FailedPrecondition)}
-	if _, err := Join(withTimeout(t, time.Minute), o, "o:1", true, Silent); err != nil {
+	if _, err := Add(withTimeout(t, time.Minute), o, "o:1", true, Silent); err != nil {
 		t.Fatal(err)
 	}
-	want := &ballastv1.AddMemberRequest{Id: "node-2/x", MemberAddress: "m:1", ClientAddress: "c:1", OperatorAddress: "o:1", ClusterId: "c"}
-	if len(o.added) != 2 || o.added[1].String() != want.String() || o.promotions != 2 {
-		t.Fatalf("added %v, promoted %d times", o.added, o.promotions)
+	want := &ballastv1.AddMemberRequest{
+		Id: "node-2/x", MemberAddress: "m:1", ClientAddress: "c:1", OperatorAddress: "o:1", ClusterId: "c", StayNonVoter: true,
+	}
+	if len(o.added) != 2 || o.added[1].String() != want.String() {
+		t.Fatalf("added %v", o.added)
 	}
 }
 
@@ -132,7 +121,7 @@ func TestBlankMemberIsAddedInTheClustersEpoch(t *testing.T) {
 		o.others = []client.MemberStatus{{Status: &ballastv1.StatusResponse{
 			RecoveryEpoch: 7, Members: []*ballastv1.Member{{Name: "node-1"}},
 		}}}
-		if _, err := Join(withTimeout(t, time.Minute), o, "o:1", true, Silent); err != nil {
+		if _, err := Add(withTimeout(t, time.Minute), o, "o:1", true, Silent); err != nil {
 			t.Fatal(err)
 		}
 		if got := o.added[0].GetRecoveryEpoch(); got != want {
@@ -141,20 +130,12 @@ func TestBlankMemberIsAddedInTheClustersEpoch(t *testing.T) {
 	}
 }
 
-func TestJoinAsNonVoter(t *testing.T) {
-	o := newFake()
-	if _, err := Join(withTimeout(t, time.Minute), o, "o:1", false, Silent); err != nil || o.promotions != 0 {
-		t.Fatal(err, o.promotions)
-	}
-}
-
-// What will not pass ends the join at once.
-func TestJoinRefused(t *testing.T) {
+func TestAddEndsAtALastingRefusal(t *testing.T) {
 	for _, code := range []codes.Code{codes.AlreadyExists, codes.FailedPrecondition, codes.InvalidArgument} {
 		o := newFake()
 		o.addErrs = []error{status(code), status(code)}
 		var refused *client.StatusError
-		if _, err := Join(withTimeout(t, time.Minute), o, "o:1", true, Silent); !errors.As(err, &refused) || refused.Code != code ||
+		if _, err := Add(withTimeout(t, time.Minute), o, "o:1", true, Silent); !errors.As(err, &refused) || refused.Code != code ||
 			len(o.added) != 1 {
 			t.Errorf("%v: %v after %d tries", code, err, len(o.added))
 		}
@@ -162,12 +143,12 @@ func TestJoinRefused(t *testing.T) {
 }
 
 // When time is up, the error still tells what the cluster said.
-func TestJoinInVain(t *testing.T) {
+func TestAddInVain(t *testing.T) {
 	o := newFake()
 	for range 1000 {
-		o.promoteErrs = append(o.promoteErrs, status(codes.FailedPrecondition))
+		o.addErrs = append(o.addErrs, status(codes.Unavailable))
 	}
-	_, err := Join(withTimeout(t, 300*time.Millisecond), o, "o:1", true, Silent)
+	_, err := Add(withTimeout(t, 300*time.Millisecond), o, "o:1", true, Silent)
 	var refused *client.StatusError
 	if !errors.Is(err, context.DeadlineExceeded) || !errors.As(err, &refused) {
 		t.Fatalf("got %v", err)
@@ -180,12 +161,12 @@ func TestOrderOfForming(t *testing.T) {
 	alone := client.MemberStatus{Status: &ballastv1.StatusResponse{Id: "node-1/y", Name: "node-1", ClusterId: "c"}}
 	o := newFake()
 	o.others = []client.MemberStatus{alone}
-	if _, err := Join(withTimeout(t, time.Minute), o, "o:1", true, Silent); err == nil ||
+	if _, err := Add(withTimeout(t, time.Minute), o, "o:1", true, Silent); err == nil ||
 		!strings.Contains(err.Error(), "cluster bootstrap --node o:1") || len(o.added) > 0 {
 		t.Errorf("joined what does not exist: %v", err)
 	}
 	o.others = append(o.others, client.MemberStatus{Err: status(codes.Unavailable)})
-	if _, err := Join(withTimeout(t, time.Minute), o, "o:1", true, Silent); err != nil {
+	if _, err := Add(withTimeout(t, time.Minute), o, "o:1", true, Silent); err != nil {
 		t.Errorf("beside a silent member: %v", err)
 	}
 

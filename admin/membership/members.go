@@ -17,6 +17,9 @@ import (
 // it.
 type Membership interface {
 	Operator
+	// PromoteMember makes a non-voter a voter. It is refused while the member has not caught up
+	// and, without atOnce, while it is not stable.
+	PromoteMember(ctx context.Context, name string, atOnce bool) (uint64, error)
 	// RemoveMember removes a member. With force, it does so even if too few healthy voters remain.
 	RemoveMember(ctx context.Context, name string, force bool) (uint64, error)
 	// TransferLeadership hands leadership over to the named member, or to the most suitable one if
@@ -28,7 +31,7 @@ type Membership interface {
 // until it has caught up. Otherwise it waits until the leader has promoted it, which happens by
 // itself after the member has kept up for a while. Then it waits for the history. After an
 // interruption at any point, call Add again. It returns the member's name.
-func Add(ctx context.Context, o Membership, node string, stay bool, say ProgressFunc) (string, error) {
+func Add(ctx context.Context, o Operator, node string, stay bool, say ProgressFunc) (string, error) {
 	self, err := Await(ctx, o, node, say)
 	if err != nil {
 		return "", err
@@ -41,7 +44,7 @@ func Add(ctx context.Context, o Membership, node string, stay bool, say Progress
 
 // addAndWait adds the member at an operator address, and waits until it has its role.
 func addAndWait(
-	ctx context.Context, o Membership, node string, self *ballastv1.StatusResponse, stay bool, replaces string, say ProgressFunc,
+	ctx context.Context, o Operator, node string, self *ballastv1.StatusResponse, stay bool, replaces string, say ProgressFunc,
 ) error {
 	index, err := add(ctx, o, self, stay, replaces, say)
 	if err != nil {
@@ -97,7 +100,7 @@ func epochOf(ctx context.Context, o Operator, self *ballastv1.StatusResponse) ui
 
 // awaitRole waits for a member that was added at a log index. If it stays a non-voter, that is
 // until it has caught up, otherwise until it is a voter.
-func awaitRole(ctx context.Context, o Membership, node, name string, stay bool, index uint64, say ProgressFunc) error {
+func awaitRole(ctx context.Context, o Operator, node, name string, stay bool, index uint64, say ProgressFunc) error {
 	wanted := func(s *ballastv1.StatusResponse) bool {
 		say(progressOf(s, stay))
 		if stay {

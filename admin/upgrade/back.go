@@ -11,7 +11,7 @@ import (
 // changes no cluster version.
 var newestClusterVersions = map[string]uint32{
 	"v0.1": 1, "v0.2": 2, "v0.3": 3, "v0.4": 4, "v0.5": 5, "v0.6": 6, "v0.7": 7, "v0.8": 8, "v0.9": 9, "v0.10": 10, "v0.11": 10,
-	"v0.12": 11, "v0.13": 12, "v0.14": 13,
+	"v0.12": 11, "v0.13": 12, "v0.14": 13, "v0.15": 14,
 }
 
 // semverOf returns a program's version as package semver takes it, without any build tags.

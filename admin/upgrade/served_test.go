@@ -28,7 +28,7 @@ func TestAnUpgradeThatWouldStopWritesIsRefusedFirst(t *testing.T) {
 	const served = feature.OldestServed
 	for newest, advice := range map[uint32]string{
 		served:     "First run: " + feature.RaiseCommand,
-		served - 1: "First upgrade all members to 0.13.0, and run: " + feature.RaiseCommand,
+		served - 1: "First upgrade all members to 0.14.0, and run: " + feature.RaiseCommand,
 	} {
 		c := clusterAt(served-1, newest)
 		_, said, err := run(t, c, func(o *Options) { o.To = version.Release() })

@@ -24,7 +24,7 @@ func TestACustomerIsSuspendedWhileHerJobRuns(t *testing.T) {
 
 	s.says("account suspend ann --dry-run", "would apply")
 	s.says("account get ann", "not suspended")
-	s.says("account suspend ann", "not will be refused", "not stays frozen")
+	s.says("account suspend ann", "not stays frozen")
 	s.says("hold create key 1.00", `"ann" is frozen or suspended`, "ballast account unfreeze ann")
 	s.says("debit ann 1.00", `"ann" is frozen or suspended`)
 	s.do("charge key 12.00 --hold job-1")

@@ -20,7 +20,7 @@ type booksSource struct {
 }
 
 func (s *booksSource) addFlags(flags *pflag.FlagSet) {
-	cli.AddMemberFlag(flags, &s.from, "`member` to read from; may be the leader (default: a follower)")
+	flags.StringVar(&s.from, "member", "", "`member` to read from; may be the leader (default: a follower)")
 	flags.BoolVar(&s.stale, "stale", false, staleHelp)
 }
 

@@ -17,20 +17,15 @@ func TestACostIsBookedWhileAnotherJobHoldsTheMoney(t *testing.T) {
 func TestWorkThatWasHeldBeforeAFreezeIsPaid(t *testing.T) {
 	s := startAtVersion(t, feature.OldestServed)
 	s.do("credit ann 10.00", "hold create ann 5.00 --id job")
-	s.says("account freeze ann", "not will be refused")
+	s.do("account freeze ann")
 	s.says("hold capture job", "is frozen")
 	s.do("charge ann 4.00 --hold job")
 	s.says("account get ann -o json", `"posted": "6.00"`)
 }
 
-func TestOneCommandLiftsTheLimitOfAnOlderLedger(t *testing.T) {
-	s := startAtVersion(t, feature.OldestServed-1)
-	const signUp = "account create cy --ledger usd --debt-limit 0 --id sign-up"
-	s.do(signUp, "credit bob 1.00", "hold create bob 1.00")
-	s.says("account freeze bob", "will be refused")
-	s.says("ledger set usd --no-debt-limit", "cluster version 13")
-	s.do("cluster raise-version")
-	s.says(signUp, "applied before")
+func TestOneCommandLiftsTheLimitOfALedger(t *testing.T) {
+	s := startAtVersion(t, feature.OldestServed)
+	s.do("ledger set usd --debt-limit 0")
 	s.says("ledger list -o json", `"debt_limit": "0.00"`)
 	s.says("charge ann 3.00", "3.00 stays uncharged", "--no-debt-limit")
 	s.do("ledger set usd --no-debt-limit")

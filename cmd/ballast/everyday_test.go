@@ -116,7 +116,7 @@ func TestCompletion(t *testing.T) {
 		{[]string{"account", "create", "carol", "--ledger", ""}, []string{"usd"}},
 		{[]string{"token", "create", "x", "--ledger", ""}, []string{"usd"}},
 		{[]string{"members", "remove", ""}, []string{"node-1"}},
-		{[]string{"backup", "x", "--from", "node"}, []string{"node-1"}},
+		{[]string{"backup", "x", "--member", "node"}, []string{"node-1"}},
 		{[]string{"bal"}, []string{"balance"}},
 	} {
 		r := s.run(append([]string{"__completeNoDesc"}, c.args...)...)

@@ -112,7 +112,7 @@ func newExportAccountsCommand(a *cli.App) *cobra.Command {
 	flags.BoolVar(&system, "system", false, "include the ledgers' own accounts, where credits come from and debits go")
 	flags.Var(cli.NotEmpty(&e.when.at), "at", "the balances at this `time`")
 	e.when.addFlags(flags, "the balances at the end of")
-	cli.MarkRare(flags, "docs/guides/books.md", "bare", "from", "member", "stale")
+	cli.MarkRare(flags, "docs/guides/books.md", "bare", "member", "stale")
 	return cmd
 }
 
@@ -152,9 +152,9 @@ func newExportEntriesCommand(a *cli.App) *cobra.Command {
 	flags.Uint64Var(&until, "until", 0, "only entries up to this `sequence` number, or before this time")
 	flags.StringVar(&e.caller, "caller", "", "only entries of the token, certificate or person with this `name`")
 	e.when.addFlags(flags, "only entries of")
-	from, end := flags.Lookup("from"), flags.Lookup("until")
-	from.Value, end.Value = timeOr{from.Value, &e.when.from}, timeOr{end.Value, &e.when.until}
-	from.Usage = "only entries from this `time` on, such as 2026-11-30; a name means --member"
+	flags.Var(cli.NotEmpty(&e.when.from), "from", "only entries from this `time` on, such as 2026-11-30")
+	end := flags.Lookup("until")
+	end.Value = timeOr{end.Value, &e.when.until}
 	cli.MarkRare(flags, "docs/guides/books.md", "bare", "member", "stale")
 	return cmd
 }

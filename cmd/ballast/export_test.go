@@ -149,7 +149,7 @@ func TestExportToStandardOutput(t *testing.T) {
 	if got := s.run("export", "accounts", "-", "--ledger", "usd", "--format", "csv").out; strings.Count(got, "\n") != 4 {
 		t.Errorf("CSV:\n%s", got)
 	}
-	s.waitsInVain(`no member with the name "node-9"`, "export", "accounts", "-", "--from", "node-9")
+	s.waitsInVain(`no member with the name "node-9"`, "export", "accounts", "-", "--member", "node-9")
 }
 
 // TestReconcile: what differs is told with its entries, and scripts know by the exit code.

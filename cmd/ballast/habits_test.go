@@ -17,11 +17,9 @@ func TestAValueForAnotherCommandNamesTheRightFlag(t *testing.T) {
 	f.status.Members = []*ballastv1.Member{{Name: "node-1"}, {Name: "node-2"}}
 	for line, want := range map[string]string{
 		"export entries e.csv --after 2027-01-01":                 "Use --from",
-		"export entries e.csv --from yesterday":                   "The members are: node-1, node-2",
-		"export accounts a.csv --from 2027-01-01":                 "use --at",
+		"export entries e.csv --from node-2":                      "use --member",
+		"export entries e.csv --member yesterday":                 "The members are: node-1, node-2",
 		"export accounts a.csv --at 17":                           "balance --at",
-		"reconcile b.csv --ledger usd --from 2027-01-01":          "use --at",
-		"backup b.backup --from 2027-01-01":                       "restore --until",
 		"statement alice --from 17":                               "Use --after",
 		"statement alice --until 17":                              "Use --before",
 		"statement alice --after 2027-01-01":                      "Use --from",
@@ -49,9 +47,6 @@ func TestAValueForAnotherCommandNamesTheRightFlag(t *testing.T) {
 		"each --id r --label a=1,b=2 -- credit 5":                 "Repeat --label",
 		"account list --search ref=42":                            "Use --label",
 		"report --from dec-2026":                                  "takes a time",
-		"export entries e.csv --from 01.02.2027 --member node-1":  "--from and --member",
-		"export accounts a.csv --from 2027-01-01 --member node-1": "--from and --member",
-		"backup b.backup --member node-1 --from node-2":           "--from and --member",
 		"each --id r --search a=1 -- credit 5":                    "Use --label",
 		"account list --label a=1,b=2,3":                          "Repeat --label",
 		"token create shop --role archiver":                       "certs issue --role archiver",
@@ -61,7 +56,7 @@ func TestAValueForAnotherCommandNamesTheRightFlag(t *testing.T) {
 			t.Errorf("%s: exit %d, want %q in:\n%s", line, r.code, want, r.err)
 		}
 	}
-	s.must("export", "entries", "e.csv", "--from", "node-2", "--after", "1", "--until", "3")
+	s.must("export", "entries", "e.csv", "--member", "node-2", "--after", "1", "--until", "3")
 }
 
 func TestMixUpsNameFlagsThatExist(t *testing.T) {

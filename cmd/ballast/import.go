@@ -53,8 +53,6 @@ func newImportCommand(a *cli.App) *cobra.Command {
 	flags.BoolVar(&options.CreateAccounts, "create-accounts", false, "open accounts that do not exist")
 	flags.BoolVar(&options.OverwriteLabels, "overwrite-labels", false, "also set labels that have another value, or were removed")
 	addOpeningBalancesFlag(flags, &options)
-	flags.BoolVar(&options.OpeningBalances, "opening-grants", false, "the same as --opening-balances")
-	flags.Lookup("opening-grants").Hidden = true
 	flags.Bool("yes", false, "on a terminal, go on after a warning without asking")
 	addTotalsFlags(flags, &options.Declared)
 	flags.StringVar(&options.IDPrefix, "id-prefix", "", "`text` before each id; ids are unique over the whole store")

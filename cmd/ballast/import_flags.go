@@ -186,8 +186,7 @@ func (f *importFiles) mapping(flags *pflag.FlagSet, raw bool, m *importer.Mappin
 func warnOfIdleFlags(a *cli.App, o *importer.Options) {
 	a.WarnIgnored(o.Total, "with --total", "id", "reference")
 	a.WarnIgnored(o.LabelsOnly, "with --labels-only", "id", "amount", "kind", "kind-is", "signed", "credit", "debit", "minor-units",
-		"major-units", "unit", "round", "expect", "reference", "code", "code-is", "expires", "price", "total", "opening-balances",
-		"opening-grants")
+		"major-units", "unit", "round", "expect", "reference", "code", "code-is", "expires", "price", "total", "opening-balances")
 	a.WarnIgnored(o.Signed || o.KindIs+o.Credit+o.Debit != "", "with --signed, --kind-is, --credit or --debit",
 		"kind", "credit-is", "debit-is")
 	a.WarnIgnored(o.ToAccount != "", "with --to-account", "debit-account")

@@ -13,9 +13,9 @@ import (
 	"github.com/ballastdb/ballast/internal/quantity"
 )
 
-// Some flags mean different things in different commands: --from is a time in statement, and a
-// member in backup. This file recognises a value that was meant for another command's flag, and
-// refuses it with advice, unless corrections.go has corrected it.
+// Some flags mean different things in different commands: --to is an account in one, and a time in
+// another. This file recognises a value that was meant for another command's flag, and refuses it
+// with advice, unless corrections.go has corrected it.
 
 // valueKind is a kind of value that a flag takes in some command.
 type valueKind struct {
@@ -64,15 +64,13 @@ const (
 
 var mixUps = []mixUp{
 	{"export entries", "after", aNumber.name, aTime, "Use --from"},
-	{"export accounts,reconcile", "from", aMember.name, aTime, "For the balances at a time, use --at"},
 	{"export accounts", "at", aTime.name, aNumber, "For balances after an entry, use ballast balance --at"},
-	{"backup", "from", aMember.name, aTime, "To go back to a time, restore an archive with ballast cluster restore --until"},
 	{"statement", "from", aTime.name, aNumber, "Use --after"},
 	{"statement", "until", aTime.name, aNumber, "Use --before"},
 	{"statement", "after", aNumber.name, aTime, "Use --from"},
 	{"statement", "before", aNumber.name, aTime, "Use --until"},
 	{"statement,usage,account spenders", "from", aTime.name, aMember, "To choose a member, use --endpoints with --stale"},
-	{"report", "from", aTime.name, aMember, "To choose a member, use --member"},
+	{"report,export entries", "from", aTime.name, aMember, "To choose a member, use --member"},
 	{"report,usage,account spenders", "until", aTime.name, aNumber, byNumbers},
 	{"report", "per", "account, code or day", matching("child", `child`), "Use ballast usage --per child"},
 	{"report", "per", "one word", aList, "To combine them, use ballast usage --per"},

@@ -105,7 +105,7 @@ func newReconcileCommand(a *cli.App) *cobra.Command {
 	addTableFlags(flags, &r.file.Options)
 	addTotalsFlags(flags, &r.file.Declared)
 	r.source.addFlags(flags)
-	cli.MarkRare(flags, "docs/guides/reconcile.md", "at", "position", "of", "listed", "missing-as-zero", "from", "stale", "columns",
+	cli.MarkRare(flags, "docs/guides/reconcile.md", "at", "position", "of", "listed", "missing-as-zero", "stale", "columns",
 		"decimal-comma", "database", "decimal-point", "delimiter", "depth", "encoding", "entries", "field", "keys",
 		"limit", "major-units", "minor-units", "password", "rdb", "round", "sheet", "skip-bad", "skip-lines")
 	cli.MarkRare(flags, "docs/guides/reconcile.md", "day", "timezone", "by", "exclude", "one-node", "member", "kind-is", "signed",

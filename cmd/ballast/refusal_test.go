@@ -60,11 +60,9 @@ func TestARefusedOverrunNamesTheCharge(t *testing.T) {
 }
 
 func TestAFrozenAccountSaysThatAHoldIsUnknown(t *testing.T) {
-	for _, version := range []uint32{feature.OldestServed} {
-		s := startAtVersion(t, version)
-		s.do("credit ann 1.00", "hold create ann 1.00 --id job", "account freeze ann")
-		s.says("charge ann 0.10 --hold nosuch", `no hold "nosuch" is known`, "Check the id of the hold", "with the same --hold",
-			"not --retry-refused")
-		s.says("charge ann 0.10 --hold job", "not no hold")
-	}
+	s := startAtVersion(t, feature.OldestServed)
+	s.do("credit ann 1.00", "hold create ann 1.00 --id job", "account freeze ann")
+	s.says("charge ann 0.10 --hold nosuch", `no hold "nosuch" is known`, "Check the id of the hold", "with the same --hold",
+		"not --retry-refused")
+	s.says("charge ann 0.10 --hold job", "not no hold")
 }

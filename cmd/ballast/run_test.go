@@ -238,7 +238,6 @@ func TestRefusals(t *testing.T) {
 		{[]string{"import", "x.csv"}, cli.ExitUsage, `--ledger is missing`},
 		{[]string{"import", "x.csv", "--ledger", "usd", "--report", "/no such directory/r.json"}, cli.ExitUsage, `nothing was sent`},
 		{[]string{"import", "x.csv", "--ledger", "usd", "--report", "/"}, cli.ExitUsage, `not a regular file`},
-		{[]string{"cluster", "join"}, cli.ExitUsage, `--node is missing`},
 		{[]string{"cluster", "bootstrap"}, cli.ExitUsage, `--node is missing`},
 	} {
 		r := s.run(c.args...)

@@ -47,7 +47,7 @@ func TestOnlyOffEndsAPrice(t *testing.T) {
 	s.says("topup policy ann --charge 110.00", "give --price with a new amount")
 	s.says("topup policy ann --up-to 110.00", "give --price with a new amount")
 	s.do("topup policy ann --payment card-2", "topup policy ann --below 6.00 --charge 55.00 --replace")
-	s.says("topup policy ann -o json", `"price": "50.00"`, "not count_cap")
+	s.says("topup policy ann -o json", `"price": "50.00"`, `"count_cap": 10`)
 
 	for _, removal := range []string{"--price off", "--below 6.00 --charge 20.00 --replace --price off"} {
 		s.do("topup policy ann --charge 55.00 --price 50.00")

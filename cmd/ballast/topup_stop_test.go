@@ -3,8 +3,11 @@ package main
 import (
 	"encoding/json"
 	"testing"
+	"time"
 
+	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/feature"
+	"github.com/ballastdb/ballast/internal/testing/testcheck"
 )
 
 func openTopUpOf(t *testing.T, s *session, account string) string {
@@ -40,7 +43,7 @@ func TestTheTableOfLeasesKeepsItsInstructions(t *testing.T) {
 
 func TestANewPolicySaysIfItIsPausedOrWaits(t *testing.T) {
 	s := startAtVersion(t, feature.OldestServed)
-	const on = "topup policy ann --below 900.00 --charge 900.00 --payment card-1"
+	const on = "topup policy ann --below 900.00 --charge 900.00 --payment card-1 --replace"
 	s.says(on+" -o json", "not paused", "not held_back", "not warnings")
 	s.do("topup settle " + openTopUpOf(t, s, "ann") + " declined")
 	s.do("topup policy ann --off")
@@ -70,10 +73,19 @@ func TestAStoppedSourceIsNamed(t *testing.T) {
 
 func TestManyTopUpsInARowGetAWarning(t *testing.T) {
 	s := startAtVersion(t, feature.OldestServed)
+	c, err := client.New([]string{s.endpoint}, client.WithTimeout(time.Minute))
+	testcheck.Must(t, err)
+	defer c.Close()
+	terms := client.TopUpPolicy{Threshold: 10000_00, Amount: 1000_00, BackOff: time.Hour, KeyLifetime: 23 * time.Hour}
+	old := client.NewSetTopUpPolicy("ann", terms)
+	old.Restored = true // it gets no limit, like a policy from before cluster version 13
+	_, err = c.Submit(t.Context(), old)
+	testcheck.Must(t, err)
+
+	s.says("topup policy ann --payment card-1 --dry-run", "10 times in a row")
+	s.says("topup policy ann --payment card-1", "10 times in a row")
+	s.says("topup policy ann --payment card-2 -o json", `"warnings"`)
 	const policy = "topup policy ann --replace --below "
-	s.says(policy+"10000 --charge 1000 --dry-run", "10 times in a row")
-	s.says(policy+"3000.01 --charge 1000", "4 times in a row")
-	s.says(policy+"10000 --charge 1000 -o json", `"warnings"`)
 	for _, terms := range []string{
 		"3000 --charge 1000", "10000 --up-to 10000", "10000 --charge 1000 --count 3/24h", "10000 --charge 1000 --sum 5000/24h",
 	} {
@@ -104,7 +116,7 @@ func TestAFinalDeclineHoldsUntilTheCardChanges(t *testing.T) {
 	s.do("topup policy ann --below 900.00 --charge 900.00 --payment card-1")
 	settle := "topup settle " + openTopUpOf(t, s, "ann")
 	s.says(settle+" succeeded --final", "must be declined")
-	s.says(settle+" declined --final --reason stolen_card", "applied", "not will be tried again")
+	s.says(settle+" declined --final --reason stolen_card", "applied")
 	s.says("topup policy ann -o json", "not rests_until", "not looks_at")
 	s.says("topup policy ann --below 901.00 -o json", "final_decline", "not rests_until")
 	s.says("topup policy ann --charge 800.00", "final decline", "--payment")

@@ -50,7 +50,7 @@ func TestARequestThatNamesItsClusterIsServedOnlyThere(t *testing.T) {
 	own := s.ask("GET", "/v1/clock", "", "Ballast-Given-Urls", "http://lb.example").header.Get("Ballast-Cluster")
 	id, _, _ := strings.Cut(own, ".")
 	for pin, want := range map[string]int{own: 200, "another.0": 503, id + ".1": 503, "nonsense": 503} {
-		a := s.ask("POST", "/v1/credits", `{"account": "pinned", "amount": "1.00"}`, "Ballast-Cluster", pin)
+		a := s.ask("POST", "/v1/credits", `{"account": "pinned", "amount": "1.00"}`, "Ballast-Cluster", pin, "Idempotency-Key", client.NewID())
 		if a.status != want || a.header.Get("Ballast-Cluster") != own {
 			t.Errorf("a credit for %q gets %d %s, with %v", pin, a.status, a.body, a.header)
 		}

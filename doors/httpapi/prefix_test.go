@@ -1,7 +1,6 @@
 package httpapi_test
 
 import (
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -208,7 +207,7 @@ func TestAPrefixMustKeepTenantsApart(t *testing.T) {
 	}
 
 	older := testmember.StartWithTLS(t, proposal.Version12, testmember.Host(), nil).Operator.Operator()
-	if _, _, err := older.CreateToken(t.Context(), tenantTerms("acme", "usd", "acme/")); !errors.Is(err, client.ErrInvalid) {
-		t.Errorf("before the raise: %v", err)
+	if _, _, err := older.CreateToken(t.Context(), tenantTerms("acme", "usd", "acme/")); !strings.Contains(fmt.Sprint(err), "version 13") {
+		t.Errorf("below the floor: %v", err)
 	}
 }

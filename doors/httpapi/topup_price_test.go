@@ -13,9 +13,9 @@ func TestATopUpWithAPrice(t *testing.T) {
 	s := openAt(t, feature.OldestServed)
 	s.funded("ann")
 	const policy = "/v1/accounts/ann/top-up-policy"
-	s.want(200, "POST", policy, `{"threshold": "9000", "amount": "55", "price": "7000", "currency": "JPY"}`)
-	s.want(200, "POST", policy, `{"threshold": "9001", "amount": "55"}`)
-	s.has(s.want(422, "POST", policy, `{"threshold": "9001", "amount": "56"}`), "code=conflicting_terms")
+	s.want(200, "POST", policy, `{"threshold": "150", "amount": "55", "price": "7000", "currency": "JPY"}`)
+	s.want(200, "POST", policy, `{"threshold": "151", "amount": "55", "replace": true}`)
+	s.has(s.want(422, "POST", policy, `{"threshold": "151", "amount": "56", "replace": true}`), "code=conflicting_terms")
 	s.has(s.want(400, "POST", policy, `{"price": "0", "merge": true}`), "field=price")
 
 	lease := func(body string) string { return fmt.Sprint(s.want(200, "POST", "/v1/top-ups/lease", body)) }

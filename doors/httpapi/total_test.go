@@ -31,7 +31,8 @@ func TestTotalCap(t *testing.T) {
 		t.Errorf("the refusal names a time: %s", text)
 	}
 
-	replaced := fmt.Sprint(s.want(200, "POST", "/v1/accounts/ann/caps", `{"calendar_caps": [{"period": "day", "limit": "2.00"}]}`))
+	const daily = `{"calendar_caps": [{"period": "day", "limit": "2.00"}], "replace": true}`
+	replaced := fmt.Sprint(s.want(200, "POST", "/v1/accounts/ann/caps", daily))
 	if !strings.Contains(replaced, "removed:[total]") {
 		t.Errorf("the answer does not name the total cap as removed: %s", replaced)
 	}

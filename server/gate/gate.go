@@ -191,7 +191,7 @@ func PassBulk(gate *Gate, r cluster.Raft, fromLeader bool) *outcome.Failure {
 	}
 	if len(configuration.Servers) > 1 {
 		return outcome.Precondition("this member leads, and sending this much data would slow down callers: ask a follower, " +
-			"or allow it (--from with this member's name)")
+			"or allow it (--member with this member's name)")
 	}
 	return nil
 }

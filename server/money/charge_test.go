@@ -41,6 +41,11 @@ var pauses = map[string]func(*shop){
 	"after the id window": func(s *shop) { s.Pass(s.t, 8*day) },
 }
 
+// forbidDebt gives the ledger a debt limit of 0, so that a cost beyond a balance stays uncharged.
+func forbidDebt() *ballastv1.Operation {
+	return fakes.Op("no debt", &ballastv1.SetLedgerLimits{Ledger: "usd", DebtLimit: new(int64(0))})
+}
+
 func TestChargeFollowsItsHold(t *testing.T) {
 	for name, pause := range pauses {
 		t.Run(name, func(t *testing.T) {
@@ -62,13 +67,12 @@ func TestChargeFollowsItsHold(t *testing.T) {
 			pause(s)
 
 			for hold, refusal := range map[string]string{
-				"captured": "HOLD_CAPTURED", "reserved": "HOLD_RESERVED", "other open": "HOLD_MISMATCH", "other ended": "HOLD_MISMATCH",
+				"captured": "HOLD_CAPTURED", "other open": "HOLD_MISMATCH", "other ended": "HOLD_MISMATCH",
 				"parts open": "HOLD_IN_PARTS", "parts ended": "HOLD_IN_PARTS",
 			} {
 				s.do(refusal, "", chargeOf(hold, 10))
 			}
-			s.do("APPLIED", "reserved/charge", &ballastv1.CaptureHold{Hold: "reserved"})
-			charged := []string{"open", "voided", "expired", "refused", "never came"}
+			charged := []string{"open", "reserved", "voided", "expired", "refused", "never came"}
 			for run := range 2 {
 				for _, hold := range charged {
 					s.wantCharged(s.do("APPLIED", fmt.Sprint("ignored-", run), chargeOf(hold, 120)), 120, 0)
@@ -76,11 +80,11 @@ func TestChargeFollowsItsHold(t *testing.T) {
 				}
 				pause(s)
 			}
-			s.wantPosted(899 - 5*120)
+			s.wantPosted(900 - 6*120)
 			for _, hold := range charged {
 				s.do("APPLIED", "refund of "+hold, &ballastv1.Refund{Charge: hold})
 			}
-			s.wantPosted(899)
+			s.wantPosted(900)
 		})
 	}
 }
@@ -133,10 +137,8 @@ func TestChargeOfNothingOnlyVoids(t *testing.T) {
 
 func TestRefusedChargeStaysRefusedAndBlocksNoOther(t *testing.T) {
 	s := newShop(t, feature.OldestServed)
-	s.hold("job", time.Hour)
-	s.do("APPLIED", "reserved", &ballastv1.Hold{Account: "ann", Amount: 1, Timeout: int64(day), NoGrants: true})
-	s.do("APPLIED", "freeze", &ballastv1.SetFrozen{Account: "ann", Frozen: true})
-	s.do("ACCOUNT_FROZEN", "job/charge", &ballastv1.CaptureHold{Hold: "job"})
+	s.do("APPLIED", "freeze", &ballastv1.SetFrozen{Account: "ann", Frozen: true}) // it stops charges whose holds never came
+	s.do("UNKNOWN_HOLD", "job/charge", &ballastv1.CaptureHold{Hold: "job"})
 	refuseAll := func() {
 		s.Pass(t, time.Second) // each retry over HTTP is issued anew
 		for attempt := range uint32(2) {
@@ -145,15 +147,14 @@ func TestRefusedChargeStaysRefusedAndBlocksNoOther(t *testing.T) {
 			s.Submit(t, "ACCOUNT_FROZEN", again)
 		}
 		s.do("ACCOUNT_FROZEN", "", chargeOf("job", 20))
-		s.do("HOLD_RESERVED", "", chargeOf("reserved", 20))
+		s.do("ACCOUNT_FROZEN", "", chargeOf("other", 20))
 	}
 	refuseAll()
 	s.do("APPLIED", "thaw", &ballastv1.SetFrozen{Account: "ann"})
-	s.do("APPLIED", "void", &ballastv1.VoidHold{Hold: "reserved"})
 	refuseAll()
 	s.Member = s.RestartOn(t, s.Dir)
 	refuseAll()
-	again := s.op("", chargeOf("reserved", 20))
+	again := s.op("", chargeOf("other", 20))
 	again.RetryRefused = true
 	s.Submit(t, "APPLIED", again)
 	linked := s.op("", chargeOf("job", 30))
@@ -181,6 +182,7 @@ func TestChargeTakesTheMoneyOfHoldsThatAreAboutToExpire(t *testing.T) {
 
 func TestReplayedChargeDoesNotDecideAgain(t *testing.T) {
 	s := newShop(t, feature.OldestServed)
+	s.Submit(t, "APPLIED", s.Stamped(forbidDebt()))
 	replay := func(hold string, uncharged int64) *ballastv1.Charge {
 		return &ballastv1.Charge{Account: "ann", Amount: 2000, Hold: hold, LeaveUncharged: &uncharged}
 	}

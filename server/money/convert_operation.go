@@ -29,8 +29,6 @@ type operationReader struct {
 	// now is the issue time of operations that have none, unless their id contains it. 0: it is
 	// required.
 	now int64
-	// version is the cluster version. It decides whether a new account can state a debt limit of 0.
-	version uint32
 }
 
 // read converts p and checks its fields.
@@ -109,7 +107,7 @@ func (r *operationReader) kind(p *ballastv1.Operation) (err error) {
 		op.HasFloor, op.Floor = c.GetFloor() != 0, c.GetFloor()
 		op.HasCeiling, op.Ceiling = c.Ceiling != nil, c.GetCeiling()
 		t.HasDebtLimit, t.DebtLimit, t.Parent = c.GetDebtLimit() != 0, c.GetDebtLimit(), r.bytes(c.GetParent())
-		t.ZeroDebtLimit = r.version >= format.Version13 && c.DebtLimit != nil && !t.HasDebtLimit && c.GetParent() == "" && !op.NamesStandby()
+		t.ZeroDebtLimit = c.DebtLimit != nil && !t.HasDebtLimit && c.GetParent() == "" && !op.NamesStandby()
 		t.Labels, err = readLabels("labels", c.GetLabels())
 		return err
 	case *ballastv1.Operation_SetLabels:

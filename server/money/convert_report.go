@@ -72,13 +72,7 @@ func sumsProto(s *sums.Sums) (all, free *ballastv1.Sums) {
 	}
 	all = columnsProto(&s.All)
 	all.OpeningOwed, all.ClosingOwed = unlessZero(s.OpeningOwed), unlessZero(s.ClosingOwed)
-	// If the debt is absent, readers of the previous release show what is owed instead.
-	if s.OpeningDebt != 0 || s.OpeningOwed != 0 {
-		all.OpeningDebt = new(s.OpeningDebt)
-	}
-	if s.ClosingDebt != 0 || s.ClosingOwed != 0 {
-		all.ClosingDebt = new(s.ClosingDebt)
-	}
+	all.OpeningDebt, all.ClosingDebt = unlessZero(s.OpeningDebt), unlessZero(s.ClosingDebt)
 	return all, free
 }
 

@@ -196,9 +196,6 @@ func TestOperationConversionIsComplete(t *testing.T) {
 		if got := OperationProto(o); !proto.Equal(got, p) {
 			t.Errorf("%s: sent %v, the ledger has %v", name, p, got)
 		}
-		if o.Kind == format.KindSettleTopUp { // the table leaves these out: see simplifyDecline
-			o.Terms = nil
-		}
 		want, field := o.Since()
 		if got := opinfo.NeedOfOperation(p); max(got.Version, feature.OldestServed) != max(want, feature.OldestServed) {
 			t.Errorf("%s: %s needs cluster version %d, but internal/opinfo/versions.go says %+v", name, field, want, got)

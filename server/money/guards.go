@@ -19,7 +19,7 @@ import (
 // guard adds these facts to op, which was read from operation i of a request.
 func (a *admission) guard(request []*ballastv1.Operation, i int, op *format.Operation) (failure *outcome.Failure) {
 	p := request[i]
-	if a.version < format.Version13 || p.GetRestored() {
+	if p.GetRestored() {
 		return nil
 	}
 	switch t, terms := op.GetTerms(), opinfo.ReplaceableOf(p); {

@@ -62,6 +62,7 @@ func (l *goLibrary) charges(hold string, cost, uncharged int64, why error) {
 
 func TestGoChargesTheHoldOfAnotherProcess(t *testing.T) {
 	s := newShop(t, feature.OldestServed)
+	s.Submit(t, "APPLIED", s.Stamped(forbidDebt()))
 	s.hold("expired", time.Second)
 	s.Pass(t, time.Minute)
 	for _, id := range []string{"open", "voided", "free", "captured", "dear"} {

@@ -88,6 +88,7 @@ func withReference(reference string, op *ballastv1.Operation) *ballastv1.Operati
 func TestTotalOfChargesThatWereNotCovered(t *testing.T) {
 	r := newReporting(t, sums.Config{})
 	r.Open(t, "ann")
+	r.Submit(t, "APPLIED", forbidDebt())
 	r.Submit(t, "APPLIED APPLIED APPLIED APPLIED", fakes.Credit("pay", "ann", 100),
 		withReference("vm", fakes.Op("job", &ballastv1.Hold{Account: "ann", Amount: 60, Timeout: format.MaxHoldTimeout})),
 		fakes.Op("job/charge", &ballastv1.Charge{Account: "ann", Hold: "job", Amount: 130}),

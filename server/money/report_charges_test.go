@@ -13,6 +13,7 @@ import (
 func TestUnchargedChangesNoBalance(t *testing.T) {
 	r := newReporting(t, sums.Config{SummaryEntries: 2})
 	r.Open(t, "alice")
+	r.Submit(t, "APPLIED", forbidDebt())
 	hold := fakes.Op("job", &ballastv1.Hold{Account: "alice", Amount: 80, Timeout: int64(time.Hour)})
 	hold.Code = 7
 	r.Submit(t, "APPLIED APPLIED APPLIED APPLIED", fakes.Credit("pay", "alice", 100), hold,
@@ -42,6 +43,7 @@ func TestUnchargedChangesNoBalance(t *testing.T) {
 func TestAbsurdCostsDoNotFailAReport(t *testing.T) {
 	r := newReporting(t, sums.Config{})
 	r.Open(t, "alice", "bob")
+	r.Submit(t, "APPLIED", forbidDebt())
 	for id, account := range map[string]string{"1": "alice", "2": "alice", "3": "bob"} {
 		r.Submit(t, "APPLIED", fakes.Op(id, &ballastv1.Charge{Account: account, Amount: math.MaxInt64}))
 	}

@@ -68,6 +68,9 @@ func (h *history) submit(kind any) (id string) {
 	if h.oneIn(3) { // mostly late usage, but also before the account was opened, and in the future
 		op.EventTime = h.Now.Add(time.Duration(h.Int64N(int64(12*24*time.Hour))) - 10*24*time.Hour).UnixNano()
 	}
+	if h.Fsm.ClusterVersion() < feature.OldestServed {
+		op.Restored = true // the oldest proposals cannot carry the facts for guards
+	}
 	if _, err := h.Money.Submit(fakes.Context(h.t), &ballastv1.SubmitRequest{Operations: []*ballastv1.Operation{op}}); err != nil {
 		h.t.Fatalf("%v: %v", op, err)
 	}

@@ -151,6 +151,9 @@ func (r *replay) book(e *ballastv1.Entry) {
 	} else {
 		debit.free = -r.changeFree(debit.account, e)
 	}
+	if e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_DEBT_PAID && credit.free < 0 { // usage counts as whatever finally paid it
+		credit.column, credit.free = "used", -credit.free
+	}
 	if paidOff := e.GetAmount() - credit.free; isNewGrant && e.GetGrant().GetFree() && paidOff > 0 {
 		credit.free += paidOff
 		r.add(line{entry: e, account: credit.account, column: "used", free: paidOff - e.GetOtherDebt()},
@@ -276,10 +279,10 @@ func (r *replay) usage(account string, p *ballastv1.Period, zone *time.Location)
 // addOwed adds to sums what a customer's account owes, given its own.
 func (r *replay) addOwed(sums, of *ballastv1.Sums, account string, p *ballastv1.Period) {
 	grants, _ := addUp(slices.DeleteFunc(slices.Clone(r.toGrants), func(l line) bool { return l.account != account }), p, true)
-	if debt := max(0, grants.GetOpening()-of.GetOpening()); debt > 0 || of.GetOpening() < 0 {
+	if debt := max(0, grants.GetOpening()-of.GetOpening()); debt > 0 {
 		sums.OpeningDebt = new(sums.GetOpeningDebt() + debt)
 	}
-	if debt := max(0, grants.GetClosing()-of.GetClosing()); debt > 0 || of.GetClosing() < 0 {
+	if debt := max(0, grants.GetClosing()-of.GetClosing()); debt > 0 {
 		sums.ClosingDebt = new(sums.GetClosingDebt() + debt)
 	}
 	if of.GetOpening() < 0 {

@@ -91,7 +91,6 @@ func encodeRequest(operations []*ballastv1.Operation, a *admission) ([]byte, *ou
 		return nil, failure
 	}
 	reader, latest := operationReader{original: a.original, payment: a.payment, charge: a.charge, hasZone: a.hasZone}, a.latest
-	reader.version = a.version
 	if a.since != 0 {
 		reader.now = a.now
 	}
@@ -116,7 +115,6 @@ func encodeRequest(operations []*ballastv1.Operation, a *admission) ([]byte, *ou
 		if failure := a.noRoom(op); failure != nil {
 			return nil, failure
 		}
-		a.simplifyDecline(op)
 		if failure := a.notYet(i, p, op); failure != nil {
 			return nil, failure
 		}
@@ -224,14 +222,6 @@ func growthOf(op *format.Operation) gate.Growth {
 		return gate.NewAccounts
 	}
 	return gate.RunningBusiness
-}
-
-// simplifyDecline drops what a cluster version cannot record about a decline, as an older leader
-// would. A refusal would leave the top-up open, and its account without top-ups.
-func (a *admission) simplifyDecline(op *format.Operation) {
-	if op.Kind == format.KindSettleTopUp && !a.fits(op) {
-		op.Terms = nil
-	}
 }
 
 // notYet refuses what needs a higher cluster version.

@@ -243,7 +243,7 @@ func TestTheTrialRestoreHasADeadlineAndTheMembersTolerations(t *testing.T) {
 func TestAnUpgradeFirstChecksForASpare(t *testing.T) {
 	const argo = "--api-versions=argoproj.io/v1alpha1/Application"
 	for flags, want := range map[string]bool{
-		"--is-upgrade": true, argo: true, "--is-upgrade --set=image.tag=0.13.0": true, "--is-upgrade --set=allowNoSpare=null": true,
+		"--is-upgrade": true, argo: true, "--is-upgrade --set=image.tag=0.14.0": true, "--is-upgrade --set=allowNoSpare=null": true,
 		"": false, "--is-upgrade --set=allowNoSpare=true": false, "--is-upgrade --set=recovery=true": false,
 	} {
 		_, objects := render(t, nil, strings.Fields(flags)...)

@@ -17,7 +17,7 @@ func TestReadsUnderstandTheFlagsOfOtherCommands(t *testing.T) {
 		"export entries - --from 2027-02-01 --until 2027-03-01":          "feb",
 		"export entries - --from 2027-02-01 --timezone America/New_York": "mar",
 		"export entries - --from 2027-02-01 --until 4 --member node-1":   "feb",
-		"export entries - --from node-1":                                 "jan feb mar",
+		"export entries - --member node-1":                               "jan feb mar",
 		"export entries - --from 2028-01-01":                             "",
 		"statement ann -o csv --before 2027-02-01":                       "jan",
 		"statement ann -o csv --forward --kind credit,debit":             "jan feb",

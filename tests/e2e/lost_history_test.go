@@ -221,7 +221,7 @@ func TestOlderEntriesAreNotGivenUpUnasked(t *testing.T) {
 	b.loseSegments(0, 1, 0)
 	b.waitSays(1, "5 older entries", "history", "accept-loss")
 	run(1, "history accept-loss --through 8", "--forget-older")
-	run(0, "export entries - --until 5 --from node-2", "account-3")
+	run(0, "export entries - --until 5 --member node-2", "account-3")
 	run(0, "history accept-loss --through 8 --forget-older")
 	b.creditOnce("invoice-1")
 	b.check()

@@ -30,10 +30,8 @@ func TestImportOfOpeningGrants(t *testing.T) {
 	c.says(t, 1, repriced+" --opening-balances", "conflict")
 
 	later := "import " + writeFile(t, "id,account,amount,price\npack-2,bob,50.00,30.00\ncash-2,bob,5.00,\n") + flags
-	for _, flag := range []string{" --opening-balances", " --opening-grants"} {
-		if out := c.says(t, 0, later+flag, "booked as opening balances", "30.00 USD in all"); strings.Contains(out, "warning") {
-			t.Errorf("%s warns", flag)
-		}
+	if out := c.says(t, 0, later+" --opening-balances", "booked as opening balances", "30.00 USD in all"); strings.Contains(out, "warning") {
+		t.Errorf("the import warns:\n%s", out)
 	}
 	c.says(t, 0, later+" -o json", `"already_applied": 2`, "imported before as opening balances")
 	c.says(t, 0, report, "+ sold 80.00", "of which opening balances 35.00")

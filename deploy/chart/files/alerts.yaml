@@ -37,7 +37,7 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "every operation is refused until an operator runs ballast cluster raise-version 12"
+          summary: "every operation is refused until an operator runs ballast cluster raise-version 13"
           runbook: docs/runbooks/version-not-served.md#what-it-looks-like
       - alert: BallastCallsWait
         expr: max by (job) (rate(ballast_calls_waiting_seconds_total{job="ballast"}[2m])) > 0.1

@@ -70,8 +70,7 @@ func NewBackupCommand(a *cli.App) *cobra.Command {
 		a.Note("Next: ballast backup verify %s", cli.ShellWord(args[0]))
 		return nil
 	})
-	cli.AddMemberFlag(cmd.Flags(), &from, "`member` to copy from; may be the leader (default: a follower)")
-	cmd.Flags().Lookup("from").Hidden = true
+	cmd.Flags().StringVar(&from, "member", "", "`member` to copy from; may be the leader (default: a follower)")
 	cmd.Flags().BoolVar(&newest, "newest", false, "copy the newest snapshot instead of taking one")
 	cmd.Flags().BoolVar(&force, "force", false, "replace FILE if it exists")
 	cmd.AddCommand(newBackupVerifyCommand(a))

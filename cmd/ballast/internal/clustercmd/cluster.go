@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"os"
 	"strconv"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -48,7 +47,7 @@ func NewClusterCommand(a *cli.App, finishRestore *cobra.Command) *cobra.Command 
 		newClusterPlanCommand(a), newClusterApplyCommand(a), newClusterRestoreCommand(a), finishRestore, cli.Hidden(newClusterAgentCommand(a)),
 		newClusterInstallCommand(a), newClusterFormCommand(a), newClusterBootstrapCommand(a), NewDoctorCommand(a), newClusterOKToStopCommand(a),
 		newClusterUpgradeCommand(a), newClusterRaiseVersionCommand(a), newClusterRecoverCommand(a), newClusterForgetWorkerCommand(a),
-		cli.Hidden(newClusterJoinCommand(a)), cli.Hidden(NewStatusCommand(a)))
+		cli.Hidden(NewStatusCommand(a)))
 }
 
 func newClusterBootstrapCommand(a *cli.App) *cobra.Command {
@@ -78,37 +77,6 @@ func newClusterBootstrapCommand(a *cli.App) *cobra.Command {
 		return a.Write(view.grid(), view)
 	})
 	cmd.Flags().StringVar(&node, "node", "", "operator `address` of the member")
-	return cmd
-}
-
-// joinTimeout is the default timeout for a join, which copies the state.
-const joinTimeout = time.Minute
-
-func newClusterJoinCommand(a *cli.App) *cobra.Command {
-	var node string
-	var nonVoter bool
-	cmd := &cobra.Command{
-		Use:     "join --node HOST:PORT",
-		Short:   "Add a running member to the cluster",
-		Long:    "Add a running member, and make it a voter as soon as it has caught up. ballast members add does the same.",
-		Example: "  ballast cluster join --node 127.0.0.1:7422",
-		Args:    cli.Args(),
-	}
-	cmd.RunE = withDefaultTimeout(a, joinTimeout, func(ctx context.Context, c *client.Client, _ []string) error {
-		if node == "" {
-			return cli.Usagef("--node is missing: give the operator address of the member that joins, such as 127.0.0.1:7422")
-		}
-		name, err := membership.Join(ctx, c.Operator(), node, !nonVoter, say(a))
-		if err != nil {
-			return err
-		}
-		if nonVoter {
-			return showMembership(a, name, "non-voter")
-		}
-		return showMembership(a, name, "voter")
-	})
-	cmd.Flags().StringVar(&node, "node", "", "operator `address` of the member")
-	cmd.Flags().BoolVar(&nonVoter, "non-voter", false, "keep it a non-voter: it has all data but no vote")
 	return cmd
 }
 

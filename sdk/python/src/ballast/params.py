@@ -12,9 +12,8 @@ class CreateLedgerOptions(TypedDict, total=False):
     """The options of create_ledger."""
 
     debt_limit: Amount
-    """The debt limit of every account that states none of its own, at least 0. Absent: charges are booked in full.
-    Needs cluster version 13. A ledger that is created before that version has the limit 0. A decimal of the ledger,
-    such as "5.00"."""
+    """The debt limit of every account that states none of its own, at least 0. Absent: charges are booked in full. A
+    ledger that was created before cluster version 13 has the limit 0. A decimal of the ledger, such as "5.00"."""
     reference: str
     """The caller's own reference, up to 255 bytes of UTF-8 without control characters."""
     code: int | str
@@ -204,8 +203,7 @@ class CreateAccountOptions(TypedDict, total=False):
     "5.00"."""
     debt_limit: Amount
     """How far a charge or an overrun may take `available` below 0, at least 0. Absent: the account follows its ledger.
-    Before cluster version 13, 0 means the same. A retry that differs only in 0 or absence gets the first answer. A
-    decimal of the ledger, such as "5.00"."""
+    A retry that differs only in 0 or absence gets the first answer. A decimal of the ledger, such as "5.00"."""
     parent: str
     """The account whose money this one spends, under the caps and freezes of every level. The new account has its
     parent's ledger, so `ledger` may be empty, and no floor, ceiling or debt limit. The parent never changes, and there
@@ -377,11 +375,10 @@ class SetLimitsOptions(TypedDict, total=False):
     no_ceiling: bool
     """Removes the ceiling. Cannot be combined with `ceiling`."""
     debt_limit: Amount
-    """The account's own debt limit, at least 0. It may be less than the account owes. Before cluster version 13, that
-    is refused as INSUFFICIENT_FUNDS. A decimal of the ledger, such as "5.00"."""
+    """The account's own debt limit, at least 0. It may be less than the account owes. A decimal of the ledger, such as
+    "5.00"."""
     no_debt_limit: bool
-    """Removes the account's own debt limit, so that it follows its ledger. Cannot be combined with `debt_limit`. Needs
-    cluster version 13."""
+    """Removes the account's own debt limit, so that it follows its ledger. Cannot be combined with `debt_limit`."""
     reference: str
     """The caller's own reference, up to 255 bytes of UTF-8 without control characters."""
     code: int | str
@@ -889,8 +886,8 @@ class SetAllowanceOptions(TypedDict, total=False):
     with `merge`. This field is not content."""
     opening_balance: bool
     """The plan is running in another system, where its present period was sold. That period is no new sale, and the
-    account gets only `left`. It needs `from`, `left` and `period_ends_at`, and cluster version 13. If the account has
-    or had this allowance, it is refused as ALLOWANCE_EXISTS."""
+    account gets only `left`. It needs `from`, `left` and `period_ends_at`. If the account has or had this allowance, it
+    is refused as ALLOWANCE_EXISTS."""
     left: Amount
     """With `opening_balance`: what is left of the present period: 0 to `amount`. A decimal of the ledger, such as
     "5.00"."""
@@ -940,8 +937,8 @@ class ListAllowancesOptions(TypedDict, total=False):
 
 
 class SetTopUpPolicyOptionsCountCap(TypedDict, total=False):
-    """Limits the number of top-ups in a sliding window, including the declined ones of the present card. From cluster
-    version 13 on, a new policy with neither this nor `sum_cap` gets a limit of 10 in 24 hours."""
+    """Limits the number of top-ups in a sliding window, including the declined ones of the present card. A new policy
+    with neither this nor `sum_cap` gets a limit of 10 in 24 hours."""
 
     window: Duration
     """A duration, 1 second to 400 days. Text with a unit, such as "15m"."""
@@ -992,8 +989,8 @@ class SetTopUpPolicyOptions(TypedDict, total=False):
     credits. As with any debit, the source's floor and caps apply. No top-up opens while the source is suspended or
     frozen."""
     count_cap: SetTopUpPolicyOptionsCountCap
-    """Limits the number of top-ups in a sliding window, including the declined ones of the present card. From cluster
-    version 13 on, a new policy with neither this nor `sum_cap` gets a limit of 10 in 24 hours."""
+    """Limits the number of top-ups in a sliding window, including the declined ones of the present card. A new policy
+    with neither this nor `sum_cap` gets a limit of 10 in 24 hours."""
     sum_cap: SetTopUpPolicyOptionsSumCap
     """Limits the sum that was charged, or may have been, in a sliding window. The limit must be at least the amount.
     Absent: no limit."""
@@ -1546,9 +1543,8 @@ class OperationCreateLedger(TypedDict, total=False):
     scale: int
     """Decimal places of a minor unit, 0 to 18: at scale 6 one unit is a millionth."""
     debt_limit: Amount
-    """The debt limit of every account that states none of its own, at least 0. Absent: charges are booked in full.
-    Needs cluster version 13. A ledger that is created before that version has the limit 0. A decimal of the ledger,
-    such as "5.00"."""
+    """The debt limit of every account that states none of its own, at least 0. Absent: charges are booked in full. A
+    ledger that was created before cluster version 13 has the limit 0. A decimal of the ledger, such as "5.00"."""
     reference: str
     """The caller's own reference, up to 255 bytes of UTF-8 without control characters."""
     code: int | str
@@ -1586,8 +1582,7 @@ class OperationCreateAccount(TypedDict, total=False):
     "5.00"."""
     debt_limit: Amount
     """How far a charge or an overrun may take `available` below 0, at least 0. Absent: the account follows its ledger.
-    Before cluster version 13, 0 means the same. A retry that differs only in 0 or absence gets the first answer. A
-    decimal of the ledger, such as "5.00"."""
+    A retry that differs only in 0 or absence gets the first answer. A decimal of the ledger, such as "5.00"."""
     parent: str
     """The account whose money this one spends, under the caps and freezes of every level. The new account has its
     parent's ledger, so `ledger` may be empty, and no floor, ceiling or debt limit. The parent never changes, and there
@@ -1630,11 +1625,10 @@ class OperationSetLimits(TypedDict, total=False):
     no_ceiling: bool
     """Removes the ceiling. Cannot be combined with `ceiling`."""
     debt_limit: Amount
-    """The account's own debt limit, at least 0. It may be less than the account owes. Before cluster version 13, that
-    is refused as INSUFFICIENT_FUNDS. A decimal of the ledger, such as "5.00"."""
+    """The account's own debt limit, at least 0. It may be less than the account owes. A decimal of the ledger, such as
+    "5.00"."""
     no_debt_limit: bool
-    """Removes the account's own debt limit, so that it follows its ledger. Cannot be combined with `debt_limit`. Needs
-    cluster version 13."""
+    """Removes the account's own debt limit, so that it follows its ledger. Cannot be combined with `debt_limit`."""
     reference: str
     """The caller's own reference, up to 255 bytes of UTF-8 without control characters."""
     code: int | str
@@ -2061,8 +2055,8 @@ class OperationExtendHold(TypedDict, total=False):
 
 
 class OperationSetTopUpPolicyCountCap(TypedDict, total=False):
-    """Limits the number of top-ups in a sliding window, including the declined ones of the present card. From cluster
-    version 13 on, a new policy with neither this nor `sum_cap` gets a limit of 10 in 24 hours."""
+    """Limits the number of top-ups in a sliding window, including the declined ones of the present card. A new policy
+    with neither this nor `sum_cap` gets a limit of 10 in 24 hours."""
 
     window: Duration
     """A duration, 1 second to 400 days. Text with a unit, such as "15m"."""
@@ -2115,8 +2109,8 @@ class OperationSetTopUpPolicy(TypedDict, total=False):
     credits. As with any debit, the source's floor and caps apply. No top-up opens while the source is suspended or
     frozen."""
     count_cap: OperationSetTopUpPolicyCountCap
-    """Limits the number of top-ups in a sliding window, including the declined ones of the present card. From cluster
-    version 13 on, a new policy with neither this nor `sum_cap` gets a limit of 10 in 24 hours."""
+    """Limits the number of top-ups in a sliding window, including the declined ones of the present card. A new policy
+    with neither this nor `sum_cap` gets a limit of 10 in 24 hours."""
     sum_cap: OperationSetTopUpPolicySumCap
     """Limits the sum that was charged, or may have been, in a sliding window. The limit must be at least the amount.
     Absent: no limit."""
@@ -2197,10 +2191,9 @@ class OperationSettleTopUp(TypedDict, total=False):
     while a lease is active, because its worker may be charging."""
     final: bool
     """Only with DECLINED: the card must not be tried again. No top-up opens until the policy has another card, or is
-    resumed. Before cluster version 13, it is booked as an ordinary decline."""
+    resumed."""
     reason: str
-    """Only with DECLINED: why, such as "stolen_card". Up to 64 bytes of UTF-8 without control characters. Before
-    cluster version 13, it is not stored."""
+    """Only with DECLINED: why, such as "stolen_card". Up to 64 bytes of UTF-8 without control characters."""
     reference: str
     """The caller's own reference, up to 255 bytes of UTF-8 without control characters."""
     code: int | str
@@ -2417,8 +2410,8 @@ class OperationSetAllowance(TypedDict, total=False):
     with `merge`. This field is not content."""
     opening_balance: bool
     """The plan is running in another system, where its present period was sold. That period is no new sale, and the
-    account gets only `left`. It needs `from`, `left` and `period_ends_at`, and cluster version 13. If the account has
-    or had this allowance, it is refused as ALLOWANCE_EXISTS."""
+    account gets only `left`. It needs `from`, `left` and `period_ends_at`. If the account has or had this allowance, it
+    is refused as ALLOWANCE_EXISTS."""
     left: Amount
     """With `opening_balance`: what is left of the present period: 0 to `amount`. A decimal of the ledger, such as
     "5.00"."""
@@ -2650,7 +2643,7 @@ class OperationCharge(TypedDict, total=False):
 
 
 class OperationSetLedgerLimits(TypedDict, total=False):
-    """States or removes a ledger's debt limit. Needs cluster version 13."""
+    """States or removes a ledger's debt limit."""
 
     ledger: str
     """The ledger to change."""
@@ -2742,7 +2735,7 @@ class Operation(TypedDict, total=False):
     charge: OperationCharge
     """Books the cost of delivered work."""
     set_ledger_limits: OperationSetLedgerLimits
-    """States or removes a ledger's debt limit. Needs cluster version 13."""
+    """States or removes a ledger's debt limit."""
 
 
 class SubmitGroupOptions(TypedDict, total=False):
@@ -3116,10 +3109,9 @@ class SettleTopUpOptions(TypedDict, total=False):
     while a lease is active, because its worker may be charging."""
     final: bool
     """Only with DECLINED: the card must not be tried again. No top-up opens until the policy has another card, or is
-    resumed. Before cluster version 13, it is booked as an ordinary decline."""
+    resumed."""
     reason: str
-    """Only with DECLINED: why, such as "stolen_card". Up to 64 bytes of UTF-8 without control characters. Before
-    cluster version 13, it is not stored."""
+    """Only with DECLINED: why, such as "stolen_card". Up to 64 bytes of UTF-8 without control characters."""
     reference: str
     """The caller's own reference, up to 255 bytes of UTF-8 without control characters."""
     code: int | str

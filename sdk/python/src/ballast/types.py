@@ -136,8 +136,8 @@ class Ledger(Record):
     scale: int
     """Decimal places of a minor unit."""
     debt_limit: Decimal | None
-    """The debt limit of every account that states none of its own. Absent: charges are booked in full, or the member is
-    older than 0.14.0. A decimal of the ledger, such as "5.00"."""
+    """The debt limit of every account that states none of its own. Absent: charges are booked in full. A decimal of the
+    ledger, such as "5.00"."""
     debt_limit_units: int | None
     """`debt_limit` in minor units: a whole number."""
 
@@ -699,7 +699,7 @@ class Account(Record):
     no_debt_limit: bool | None
     """Neither the account nor its ledger states a debt limit, so charges are booked in full. Absent: false."""
     own_debt_limit: bool | None
-    """`debt_limit` is the account's own, and not its ledger's. Absent: false, or the member is older than 0.14.0."""
+    """`debt_limit` is the account's own, and not its ledger's. Absent: false."""
 
 
 class TotalBalance(Record):
@@ -1132,8 +1132,8 @@ class SetAllowance(Record):
     periods, the old plan ends so. The answer's `effect` has the money to charge or refund. Not together with `now`."""
     opening_balance: bool | None
     """The plan is running in another system, where its present period was sold. That period is no new sale, and the
-    account gets only `left`. It needs `from`, `left` and `period_ends_at`, and cluster version 13. If the account has
-    or had this allowance, it is refused as ALLOWANCE_EXISTS."""
+    account gets only `left`. It needs `from`, `left` and `period_ends_at`. If the account has or had this allowance, it
+    is refused as ALLOWANCE_EXISTS."""
     left: Decimal | None
     """With `opening_balance`: what is left of the present period: 0 to `amount`. A decimal of the ledger, such as
     "5.00"."""
@@ -1366,8 +1366,8 @@ class Entry(Record):
     """`uncharged` in minor units: a whole number."""
     held_back: TopUpHeldBack | None
     pauses_top_ups: bool | None
-    """Present and true if this chargeback or refund has paused the account's top-ups. Absent before cluster version
-    13."""
+    """Present and true if this chargeback or refund has paused the account's top-ups. Absent in an entry that is older
+    than cluster version 13."""
 
 
 class GetStatementAnswer(Record):
@@ -1724,9 +1724,9 @@ class Result(Record):
     uncharged_units: int | None
     """`uncharged` in minor units: a whole number."""
     top_up_open: bool | None
-    """A refused attempt to spend, from cluster version 13 on: the account that pays has an open top-up, which this
-    refusal may have opened. Ask the customer to wait instead of paying again. A repeated answer has the current value.
-    Absent: it has none, or its top-ups are stopped."""
+    """A refused attempt to spend: the account that pays has an open top-up, which this refusal may have opened. Ask the
+    customer to wait instead of paying again. A repeated answer has the current value. Absent: it has none, or its top-
+    ups are stopped."""
     effect: Effect | None
     dropped_terms: list[str]
     """DROPS_TERMS: the terms that the operation would have removed, as in Effect.removed. A rolling cap is named
@@ -1979,8 +1979,8 @@ class GetTopUpPolicyAnswer(Record):
     paused_at: datetime | None
     """Log time at which the pause began. Absent if there is no pause, or if it began before cluster version 13."""
     paused_by: str | None
-    """What has caused the pause: "refund" or "chargeback". Absent if there is no pause, if it began before cluster
-    version 12, and before cluster version 13."""
+    """What has caused the pause: "refund" or "chargeback". Absent if there is no pause, or if it began before cluster
+    version 12."""
     final_decline: bool | None
     """The policy's card has had a final decline. No top-up opens until the card changes, or the policy is resumed."""
     decline_reason: str | None

@@ -187,7 +187,6 @@ public final class Account extends Model {
   /** Neither the account nor its ledger states a debt limit, so charges are booked in full. Absent: false. */
   public boolean getNoDebtLimit() { return noDebtLimit; }
 
-  /** <code>debt_limit</code> is the account's own, and not its ledger's. Absent: false, or the member is older than
-   * 0.14.0. */
+  /** <code>debt_limit</code> is the account's own, and not its ledger's. Absent: false. */
   public boolean getOwnDebtLimit() { return ownDebtLimit; }
 }

@@ -288,7 +288,7 @@ public final class Entry extends Model {
 
   public TopUpHeldBack getHeldBack() { return heldBack; }
 
-  /** Present and true if this chargeback or refund has paused the account's top-ups. Absent before cluster version
-   * 13. */
+  /** Present and true if this chargeback or refund has paused the account's top-ups. Absent in an entry that is
+   * older than cluster version 13. */
   public boolean getPausesTopUps() { return pausesTopUps; }
 }

@@ -75,8 +75,8 @@ public final class GetTopUpPolicyAnswer extends Model {
   /** Log time at which the pause began. Absent if there is no pause, or if it began before cluster version 13. */
   public Instant getPausedAt() { return pausedAt; }
 
-  /** What has caused the pause: "refund" or "chargeback". Absent if there is no pause, if it began before cluster
-   * version 12, and before cluster version 13. */
+  /** What has caused the pause: "refund" or "chargeback". Absent if there is no pause, or if it began before
+   * cluster version 12. */
   public String getPausedBy() { return pausedBy; }
 
   /** The policy's card has had a final decline. No top-up opens until the card changes, or the policy is resumed. */

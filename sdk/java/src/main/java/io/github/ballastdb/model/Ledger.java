@@ -23,8 +23,8 @@ public final class Ledger extends Model {
   /** Decimal places of a minor unit. */
   public long getScale() { return scale; }
 
-  /** The debt limit of every account that states none of its own. Absent: charges are booked in full, or the member
-   * is older than 0.14.0. A decimal of the ledger, such as "5.00". */
+  /** The debt limit of every account that states none of its own. Absent: charges are booked in full. A decimal of
+   * the ledger, such as "5.00". */
   public BigDecimal getDebtLimit() { return debtLimit; }
 
   /** <code>debt_limit</code> in minor units: a whole number. */

@@ -138,9 +138,9 @@ public final class Result extends Model {
   /** <code>uncharged</code> in minor units: a whole number. */
   public BigInteger getUnchargedUnits() { return unchargedUnits; }
 
-  /** A refused attempt to spend, from cluster version 13 on: the account that pays has an open top-up, which this
-   * refusal may have opened. Ask the customer to wait instead of paying again. A repeated answer has the
-   * current value. Absent: it has none, or its top-ups are stopped. */
+  /** A refused attempt to spend: the account that pays has an open top-up, which this refusal may have opened. Ask
+   * the customer to wait instead of paying again. A repeated answer has the current value. Absent: it has none,
+   * or its top-ups are stopped. */
   public boolean getTopUpOpen() { return topUpOpen; }
 
   public Effect getEffect() { return effect; }

@@ -48,8 +48,8 @@ public final class CreateAccountParams extends Params {
     public Builder setCeiling(BigDecimal value) { return set("ceiling", value); }
 
     /** How far a charge or an overrun may take <code>available</code> below 0, at least 0. Absent: the account
-     * follows its ledger. Before cluster version 13, 0 means the same. A retry that differs only in 0 or absence
-     * gets the first answer. A decimal of the ledger, such as "5.00". */
+     * follows its ledger. A retry that differs only in 0 or absence gets the first answer. A decimal of the
+     * ledger, such as "5.00". */
     public Builder setDebtLimit(BigDecimal value) { return set("debt_limit", value); }
 
     /** The account whose money this one spends, under the caps and freezes of every level. The new account has its

@@ -39,9 +39,8 @@ public final class CreateLedgerParams extends Params {
     /** Decimal places of a minor unit, 0 to 18: at scale 6 one unit is a millionth. */
     public Builder setScale(long value) { return set("scale", value); }
 
-    /** The debt limit of every account that states none of its own, at least 0. Absent: charges are booked in full.
-     * Needs cluster version 13. A ledger that is created before that version has the limit 0. A decimal of the
-     * ledger, such as "5.00". */
+    /** The debt limit of every account that states none of its own, at least 0. Absent: charges are booked in full. A
+     * ledger that was created before cluster version 13 has the limit 0. A decimal of the ledger, such as "5.00". */
     public Builder setDebtLimit(BigDecimal value) { return set("debt_limit", value); }
 
     /** The caller's own reference, up to 255 bytes of UTF-8 without control characters. */

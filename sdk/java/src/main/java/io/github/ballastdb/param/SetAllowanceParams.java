@@ -139,8 +139,7 @@ public final class SetAllowanceParams extends Params {
 
     /** The plan is running in another system, where its present period was sold. That period is no new sale, and the
      * account gets only <code>left</code>. It needs <code>from</code>, <code>left</code> and
-     * <code>period_ends_at</code>, and cluster version 13. If the account has or had this allowance, it is
-     * refused as ALLOWANCE_EXISTS. */
+     * <code>period_ends_at</code>. If the account has or had this allowance, it is refused as ALLOWANCE_EXISTS. */
     public Builder setOpeningBalance(boolean value) { return set("opening_balance", value); }
 
     /** With <code>opening_balance</code>: what is left of the present period: 0 to <code>amount</code>. A decimal of

@@ -46,12 +46,12 @@ public final class SetLimitsParams extends Params {
     /** Removes the ceiling. Cannot be combined with <code>ceiling</code>. */
     public Builder setNoCeiling(boolean value) { return set("no_ceiling", value); }
 
-    /** The account's own debt limit, at least 0. It may be less than the account owes. Before cluster version 13,
-     * that is refused as INSUFFICIENT_FUNDS. A decimal of the ledger, such as "5.00". */
+    /** The account's own debt limit, at least 0. It may be less than the account owes. A decimal of the ledger, such
+     * as "5.00". */
     public Builder setDebtLimit(BigDecimal value) { return set("debt_limit", value); }
 
     /** Removes the account's own debt limit, so that it follows its ledger. Cannot be combined with
-     * <code>debt_limit</code>. Needs cluster version 13. */
+     * <code>debt_limit</code>. */
     public Builder setNoDebtLimit(boolean value) { return set("no_debt_limit", value); }
 
     /** The caller's own reference, up to 255 bytes of UTF-8 without control characters. */

@@ -74,9 +74,8 @@ public final class SetTopUpPolicyParams extends Params {
      * suspended or frozen. */
     public Builder setSourceAccount(String value) { return set("source_account", value); }
 
-    /** Limits the number of top-ups in a sliding window, including the declined ones of the present card. From
-     * cluster version 13 on, a new policy with neither this nor <code>sum_cap</code> gets a limit of 10 in 24
-     * hours. */
+    /** Limits the number of top-ups in a sliding window, including the declined ones of the present card. A new
+     * policy with neither this nor <code>sum_cap</code> gets a limit of 10 in 24 hours. */
     public Builder setCountCap(CountCapParams value) { return set("count_cap", value); }
 
     /** Limits the sum that was charged, or may have been, in a sliding window. The limit must be at least the amount.

@@ -42,11 +42,10 @@ public final class SettleTopUpParams extends Params {
     public Builder setLease(long value) { return set("lease", value); }
 
     /** Only with DECLINED: the card must not be tried again. No top-up opens until the policy has another card, or is
-     * resumed. Before cluster version 13, it is booked as an ordinary decline. */
+     * resumed. */
     public Builder setFinal(boolean value) { return set("final", value); }
 
-    /** Only with DECLINED: why, such as "stolen_card". Up to 64 bytes of UTF-8 without control characters. Before
-     * cluster version 13, it is not stored. */
+    /** Only with DECLINED: why, such as "stolen_card". Up to 64 bytes of UTF-8 without control characters. */
     public Builder setReason(String value) { return set("reason", value); }
 
     /** The caller's own reference, up to 255 bytes of UTF-8 without control characters. */
