@@ -369,11 +369,12 @@ func samePrice(a, b activity.TopUp) bool {
 // creditByHand returns the command that credits a top-up's payment so that Apply recognises it.
 func creditByHand(e *ballastv1.Entry) string {
 	t := e.GetTopUp()
+	id := activity.ShellWord(ownPrefix + t.GetId())
 	if t.GetPrice() == 0 {
-		return fmt.Sprintf("ballast credit ACCOUNT AMOUNT --id %s%s", ownPrefix, t.GetId())
+		return fmt.Sprintf("ballast credit ACCOUNT AMOUNT --id %s", id)
 	}
 	price := strings.Replace(activity.Plain.Money(t.GetPrice(), t.GetCurrency(), e.GetScale()), " ", " --currency ", 1)
-	return fmt.Sprintf("ballast grant create ACCOUNT %s --price %s --id %s%s", money(t.GetAmount(), e), price, ownPrefix, t.GetId())
+	return fmt.Sprintf("ballast grant create ACCOUNT %s --price %s --id %s", money(t.GetAmount(), e), price, id)
 }
 
 // hasAnotherPrice reports whether the entry that has credited a dropped payment has booked another

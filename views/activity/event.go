@@ -8,6 +8,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/client/amount"
+	"github.com/ballastdb/ballast/internal/csvtext"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -175,13 +176,14 @@ func AccountOfRefusal(r *ballastv1.Refusal) string {
 	return cmp.Or(r.GetSpender(), r.GetResult().GetAccount())
 }
 
-// ShellWord quotes a text for a shell, if necessary.
+// ShellWord quotes a text for a shell, if necessary. The word means the same in a CSV file: where
+// the guard against formulas would add an apostrophe, the word has a substitution that is empty.
 func ShellWord(text string) string {
 	const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.:/@%+,="
 	if text != "" && strings.Trim(text, plain) == "" {
 		return text
 	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+	return "'" + csvtext.Interrupt(strings.ReplaceAll(text, "'", `'\''`), "'$()'") + "'"
 }
 
 // timeText always has nine decimal places, so that the texts sort like the times.
