@@ -64,21 +64,28 @@ func (r *Redis) read(ctx context.Context, at position, accounts []string) (batch
 	return b, nil
 }
 
-// connect takes the given server or, if that fails, one that has replicated with it. Only the
-// replication id proves that, because another Redis may have got an old address.
+// connect takes the server that has the data which the shadow has followed. Only the replication id
+// proves that: another Redis may have got an old address, and an old primary may have returned. If
+// no server has that id, it takes the given server.
 func (r *Redis) connect(ctx context.Context, at position) error {
-	_, failure := r.open(ctx, r.Book.Server)
-	if failure == nil {
+	if info, err := r.open(ctx, r.Book.Server); err == nil && cmp.Or(at.Replication, info["master_replid"]) == info["master_replid"] {
 		return nil
 	}
+	r.close()
 	for _, address := range at.Servers {
+		if address == r.Book.Server.Address() { // a restart may have left it the old id as its second one
+			continue
+		}
 		info, err := r.open(ctx, r.Book.Server.At(address))
 		if err == nil && info.Primary() == "" && (info["master_replid"] == at.Replication || info["master_replid2"] == at.Replication) {
 			return nil
 		}
 		r.close()
 	}
-	return r.Book.Server.Explain(failure)
+	if _, err := r.open(ctx, r.Book.Server); err != nil {
+		return r.Book.Server.Explain(err)
+	}
+	return nil
 }
 
 func (r *Redis) open(ctx context.Context, server *redisbook.Server) (info redisbook.Info, err error) {
