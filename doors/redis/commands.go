@@ -80,6 +80,7 @@ var commands = map[string]command{
 	"BALLAST.CHARGE":  {3, -1, "key units id [HOLD] [ATTEMPT n]", charge, nil, false, true},
 	"BALLAST.VOID":    {2, -1, "hold id [ATTEMPT n]", withID(argumentForm{names: 1, holds: true}, void), nil, false, true},
 	"BALLAST.OUTCOME": {1, 1, "id", nil, outcome, false, false},
+	"BALLAST.TURN":    {1, 1, "ledger", nil, moveTurn, false, false},
 
 	"MULTI":   {0, 0, "nothing", nil, multi, false, true},
 	"EXEC":    {0, 0, "nothing", nil, exec, false, true},

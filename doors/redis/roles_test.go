@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/doors/redis"
 	"github.com/ballastdb/ballast/internal/testing/resptest"
 	"github.com/ballastdb/ballast/internal/testing/testaddr"
@@ -55,6 +56,8 @@ var narrowestUses = []struct{ role, command, answer string }{
 	{"reader", "PTTL balance:nobody", `-2`},
 	{"reader", "TYPE user:cid", `hash`},
 	{"reader", "BALLAST.OUTCOME c", `applied`},
+	{"reader", "BALLAST.TURN usd", `\d{15}[13579]`},
+	{"reader", "BALLAST.TURN eur", `-ERR No move.*`},
 	{"reader", "SCRIPT LOAD take", `HASH`},
 	{"reader", "SCRIPT EXISTS HASH", `\[1]`},
 
@@ -105,6 +108,11 @@ func TestEveryCommandWithItsNarrowestToken(t *testing.T) {
 		"redis_keys": "balance:{account}, user:{account} quota, cash:{account} as decimals, wallet:{account} cash as decimals",
 	})
 	_, err := member.Operator.CreateLedger(t.Context(), "usd", "USD", 2)
+	must(t, err)
+	_, err = member.Operator.Submit(t.Context(),
+		client.NewCreateAccount("@usd/standby", "usd", client.Limits{}, client.WithReference("@standby")),
+		client.NewSetFrozen("@usd/standby", client.FullyFrozen, client.WithReference("redis move: following")),
+		client.NewSetFrozen("@usd/standby", client.Thawed, client.WithReference("redis move: switched")))
 	must(t, err)
 	connect := func(role string) func(command, answer string) {
 		secured, err := (&tls.Dialer{Config: member.Trust}).DialContext(t.Context(), "tcp", address)

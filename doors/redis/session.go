@@ -65,6 +65,7 @@ type session struct {
 	// calls is the context of the commands of this turn, or nil until one needs it.
 	calls       context.Context
 	cancelCalls context.CancelFunc
+	moveTurn    knownTurn
 
 	caller  *callers.Caller // nil: not authenticated
 	token   string          // of the caller

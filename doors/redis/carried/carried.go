@@ -1,4 +1,5 @@
-// Package carried tells the Redis door which ids a move has brought from Redis.
+// Package carried tells the Redis door which side of a move serves (turn.go), and which ids the
+// move has brought from Redis.
 //
 // A change that a standby has refused may have been applied by Redis afterwards. So the door may
 // try the change again only if Ballast would know its id in that case. The mover lists the forms of
@@ -23,7 +24,7 @@ import (
 const (
 	switchPrefix = "switch:"
 	// stopReference marks the stop on the way back, during which Redis does not serve yet.
-	stopReference = "redis move: stopped"
+	stopReference = PhasePrefix + "stopped"
 )
 
 // Forms are forms of ids, in which a * stands for any text.
