@@ -1,9 +1,9 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -49,10 +49,24 @@ func newImportRedisCommand(a *cli.App) *cobra.Command {
 		}
 		book.SetLedger(denominated.scale, denominated.asset)
 		options.File, options.Balances = book.Name(), book
-		if options.AfterRows, err = idsBringer(ctx, a, c, &ids, book, options.Ledger); err != nil {
+		if ids.Given() && book.Server == nil {
+			return cli.Usagef("--scripts and --ids need --connect. Load the dump into a Redis server, and import from that server")
+		}
+		rules, err := ids.Rules(ctx, a, book)
+		if err != nil {
 			return err
 		}
-		return runImport(ctx, a, c, &options, report)
+		for _, warning := range rules.Warnings {
+			a.Note("warning: %s", warning)
+		}
+		incomplete := ids.CheckComplete(ctx, rules, book)
+		if incomplete != nil && !options.DryRun { // a dry run first shows which keys are balances
+			return incomplete
+		}
+		if ids.Given() {
+			options.AfterRows = func(ctx context.Context) error { return bringIDs(ctx, a, c, rules, book.Server, options.Ledger) }
+		}
+		return cmp.Or(runImport(ctx, a, c, &options, report), incomplete)
 	})
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if options.Ledger == "" {
@@ -69,6 +83,7 @@ func newImportRedisCommand(a *cli.App) *cobra.Command {
 	flags := cmd.Flags()
 	from.AddFlags(flags, "connect")
 	ids.AddFlags(flags)
+	ids.AddAcceptFlag(cmd)
 	flags.StringVar(&options.Ledger, "ledger", "", "the `ledger` that the accounts belong to")
 	flags.BoolVar(&options.DryRun, "dry-run", false, "show what would be done and send nothing")
 	addOpeningBalancesFlag(flags, &options)
@@ -80,49 +95,16 @@ func newImportRedisCommand(a *cli.App) *cobra.Command {
 	flags.StringVar(&report, "report", "", "write a report to this `file`, JSON")
 	flags.Uint32Var(&options.Attempt, "attempt", 1, "raise it to try refused balances again on purpose")
 	flags.Float64Var(&options.Rate, "rate", 0, "at most this many `accounts` a second (default: no limit)")
-	cli.MarkRare(flags, "docs/reference/redis-move.md", "attempt", "database", "exclude", "ids", "keys", "major-units", "minor-units",
+	cli.MarkRare(flags, "docs/reference/redis-move.md", "accept", "attempt", "database", "exclude", "ids", "keys", "major-units", "minor-units",
 		"unit", "one-node", "rate", "report", "round", "scripts", "skip-bad", "debt-limit")
 	return cmd
 }
 
-// idsBringer checks the flags for ids before anything is sent, and returns the step that follows
-// the balances.
-func idsBringer(
-	ctx context.Context, a *cli.App, c *client.Client, flags *rediscmd.IDFlags, book *redisbook.Book, ledger string,
-) (func(context.Context) error, error) {
-	if !flags.Given() {
-		a.Note("This import brings no ids, so a payment that Redis has credited would be credited again here. To import the ids, add " +
-			"--scripts and --ids.")
-		return nil, nil
+func bringIDs(ctx context.Context, a *cli.App, c *client.Client, rules *redisids.Rules, server *redisbook.Server, ledger string) error {
+	carrier := &redisids.Carrier{Rules: rules, Ledger: ledger, Now: c.Now, Submit: c.Submit}
+	if err := carrier.BringFrom(ctx, server); err != nil {
+		return fmt.Errorf("the balances were sent, but some ids were not sent. Run the same command again: %w", err)
 	}
-	if book.Server == nil {
-		return nil, cli.Usagef("--scripts and --ids need --connect. Load the dump into a Redis server, and import from that server")
-	}
-	rules, err := flags.Rules(ctx, a, book)
-	if err != nil {
-		return nil, err
-	}
-	if len(rules.Unknown) > 0 {
-		return nil, cli.Usagef("nothing was sent: %s. To import without a script's ids, remove that script from the file",
-			strings.Join(rules.Unknown, ".\nAlso, "))
-	}
-	for _, warning := range rules.Warnings {
-		a.Note("warning: %s", warning)
-	}
-	return func(ctx context.Context) error {
-		carrier := &redisids.Carrier{Rules: rules, Ledger: ledger, Now: c.Now, Submit: c.Submit}
-		if err := carrier.BringFrom(ctx, book.Server); err != nil {
-			return fmt.Errorf("the balances were sent, but some ids were not sent. Run the same command again: %w", err)
-		}
-		if carrier.Unread != "" {
-			a.Note("warning: %s. The changes of the other ids can take effect twice", carrier.Unread)
-		}
-		for _, source := range rules.Sources() {
-			if source.Missing {
-				a.Note("warning: %s. Check --scripts and --ids", source.Text)
-			}
-		}
-		a.Note("Ballast knows %s that Redis has applied.", render.Count(carrier.Count(), "id", "ids"))
-		return nil
-	}, nil
+	a.Note("Ballast knows %s that Redis has applied.", render.Count(carrier.Count(), "id", "ids"))
+	return nil
 }

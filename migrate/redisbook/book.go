@@ -217,7 +217,7 @@ func (b *Book) Rows(ctx context.Context) iter.Seq2[reconcile.Row, error] {
 			}
 			return nil
 		}
-		read := b.readDump
+		read := func(ctx context.Context, take func(value) error) error { return b.readDump(ctx, take, func(string) {}) }
 		if b.Server != nil {
 			read = b.readServer
 		}

@@ -22,8 +22,22 @@ import (
 	"github.com/ballastdb/ballast/internal/render"
 )
 
-// readDump reads a file that SAVE, BGSAVE or redis-cli --rdb wrote.
-func (b *Book) readDump(ctx context.Context, take func(value) error) error {
+// OtherDataInDump describes the keys of the dump that have no balances and are not excluded, or
+// returns "".
+func (b *Book) OtherDataInDump(ctx context.Context) (string, error) {
+	var others otherKeys
+	scratch := *b // for the findings
+	err := scratch.readDump(ctx, func(value) error { return nil }, func(key string) {
+		if !b.Exclude.Has(key) {
+			others.add(key)
+		}
+	})
+	return others.String(), err
+}
+
+// readDump reads a file that SAVE, BGSAVE or redis-cli --rdb wrote. It passes the keys without
+// balances to skip.
+func (b *Book) readDump(ctx context.Context, take func(value) error, skip func(key string)) error {
 	file, err := os.Open(b.Dump)
 	if err != nil {
 		return err
@@ -38,6 +52,9 @@ func (b *Book) readDump(ctx context.Context, take func(value) error) error {
 	var stopped error
 	in := newDumpFilter(file, func(key string) bool {
 		place, _ := b.Find(key)
+		if place == keys.Nowhere {
+			skip(key)
+		}
 		return place != keys.Nowhere
 	})
 	cluster := false

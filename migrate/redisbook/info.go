@@ -66,8 +66,8 @@ func (i Info) Replicas() (addresses []string) {
 	return addresses
 }
 
-// keys returns the number of keys in all databases.
-func (i Info) keys() (n int) {
+// Keys returns the number of keys in all databases.
+func (i Info) Keys() (n int) {
 	for field := range i {
 		if strings.HasPrefix(field, "db") {
 			n += count(i.part(field, "keys"))

@@ -189,10 +189,11 @@ func (b *Book) AccountsOf(ctx context.Context, conn redis.Conn, key string) (acc
 	return accounts, err
 }
 
-// OtherData describes the first thing on a server that is no balance and is not ignored, or returns
-// "". Of the hashes that have a balance in one field, it examines a sample.
-func (b *Book) OtherData(ctx context.Context, conn redis.Conn, info Info, ignore func(key string) bool) (string, error) {
-	if info.keys() > count(info.part(fmt.Sprint("db", b.Server.database), "keys")) {
+// OtherData describes the first things on a server that are no balances, or returns "". filter
+// returns those of a page of keys that count. Of the hashes that have a balance in one field, it
+// examines a sample.
+func (b *Book) OtherData(ctx context.Context, conn redis.Conn, info Info, filter func([]string) ([]string, error)) (string, error) {
+	if info.Keys() > count(info.part(fmt.Sprint("db", b.Server.database), "keys")) {
 		return "its other databases", nil
 	}
 	for cursor, more := firstCursor, true; more; more = cursor != firstCursor {
@@ -202,10 +203,13 @@ func (b *Book) OtherData(ctx context.Context, conn redis.Conn, info Info, ignore
 		}
 		var page []string
 		cursor, page, err = scanned(reply)
+		if err == nil {
+			page, err = filter(page)
+		}
 		if err != nil {
 			return "", err
 		}
-		if other := b.otherIn(ctx, conn, slices.DeleteFunc(page, ignore)); other != "" {
+		if other := b.otherIn(ctx, conn, page); other != "" {
 			return other, nil
 		}
 	}
@@ -214,11 +218,11 @@ func (b *Book) OtherData(ctx context.Context, conn redis.Conn, info Info, ignore
 
 func (b *Book) otherIn(ctx context.Context, conn redis.Conn, page []string) string {
 	samples := 3
+	var others otherKeys
 	for _, key := range page {
 		switch place, _ := b.Find(key); {
-		case strings.HasPrefix(key, MarkerPrefix), key == ShadowStream:
 		case place == keys.Nowhere:
-			return fmt.Sprintf("other keys such as %.80q", key)
+			others.add(key)
 		case place == keys.Field && samples > 0:
 			samples--
 			if fields, err := redis.Int(redis.DoContext(conn, ctx, "HLEN", key)); err != nil || fields > 1 {
@@ -226,5 +230,27 @@ func (b *Book) otherIn(ctx context.Context, conn redis.Conn, page []string) stri
 			}
 		}
 	}
-	return ""
+	return others.String()
+}
+
+// otherKeys keeps one example for each of a few prefixes.
+type otherKeys []string
+
+func (o *otherKeys) add(key string) {
+	prefix, _, _ := strings.Cut(key, ":")
+	known := slices.ContainsFunc(*o, func(other string) bool { return strings.HasPrefix(other+":", prefix+":") })
+	if !known && len(*o) < shownExamples && !strings.HasPrefix(key, MarkerPrefix) && key != ShadowStream {
+		*o = append(*o, key)
+	}
+}
+
+func (o *otherKeys) String() string {
+	if len(*o) == 0 {
+		return ""
+	}
+	var quoted []string
+	for _, key := range slices.Sorted(slices.Values(*o)) {
+		quoted = append(quoted, fmt.Sprintf("%.80q", key))
+	}
+	return "other keys such as " + strings.Join(quoted, ", ")
 }

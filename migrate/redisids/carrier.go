@@ -36,7 +36,7 @@ const (
 
 // Carrier reads markers, and uses up their ids in a ledger. Doing that twice changes nothing. It
 // remembers each id in about 40 bytes, so that it sends none twice, and in about 200 bytes after
-// Follow. It is not for concurrent use.
+// Follow, which also forgets the ids that expire. It is not for concurrent use.
 type Carrier struct {
 	*Rules
 	Ledger string
@@ -47,8 +47,10 @@ type Carrier struct {
 	OnlyReads bool
 	// Large has a set or hash with very many ids, if there was one.
 	Large string
-	// Unread describes a key that fits a pattern and whose type fits no rule, if there was one.
-	Unread string
+
+	// unread describes a key that fits a pattern and whose type fits no rule, and unfit is an id
+	// that Ballast refuses, if there were any.
+	unread, unfit string
 
 	known   map[[16]byte]bool
 	pending map[string]int64 // when each id expires in Redis
@@ -67,8 +69,8 @@ func digest(id string) [16]byte {
 // Count returns how many ids Ballast is known to have.
 func (c *Carrier) Count() int { return len(c.known) }
 
-// remember notes that Ballast has an id.
-func (c *Carrier) remember(id string) {
+// Remember notes that Ballast has an id.
+func (c *Carrier) Remember(id string) {
 	if c.known == nil {
 		c.known = map[[16]byte]bool{}
 	}
@@ -186,7 +188,7 @@ func (c *Carrier) readKey(ctx context.Context, conn redis.Conn, key, value strin
 	}
 	if len(owners) == 0 {
 		if len(c.patterns) > 0 && now.kind != "none" {
-			c.Unread = fmt.Sprintf("--ids names the %s %.80q, but only ids in strings, sets and hashes can be brought", now.kind, key)
+			c.unread = fmt.Sprintf("--ids names the %s %.80q, but only ids in strings, sets and hashes can be brought", now.kind, key)
 		}
 		return nil
 	}
@@ -265,9 +267,11 @@ func (c *Carrier) readMembers(
 func (c *Carrier) add(ids []string, in *keyState) (seen int64) {
 	for _, id := range ids {
 		seen = max(seen, c.arrival(id))
-		// Ballast refuses every call with an id that is not valid, so such a repeat moves nothing.
-		valid := len(id) <= limits.ID && utf8.ValidString(id) && !strings.ContainsFunc(id, unicode.IsControl)
-		if c.knows(id) || !valid || c.OnlyReads {
+		if !isValid(id) {
+			c.unfit = id
+			continue
+		}
+		if c.knows(id) || c.OnlyReads {
 			continue
 		}
 		if c.pending == nil {
@@ -279,6 +283,10 @@ func (c *Carrier) add(ids []string, in *keyState) (seen int64) {
 		}
 	}
 	return seen
+}
+
+func isValid(id string) bool {
+	return len(id) <= limits.ID && utf8.ValidString(id) && !strings.ContainsFunc(id, unicode.IsControl)
 }
 
 func (c *Carrier) knows(id string) bool { return c.known[digest(id)] }
@@ -313,7 +321,7 @@ func (c *Carrier) flush(ctx context.Context) error {
 			if !opinfo.Applied(r) && !appliedHere {
 				return fmt.Errorf("cannot copy the id %q from Redis to Ballast: %w", ops[i].GetId(), client.AsRefusal(ops[i], r))
 			}
-			c.remember(ops[i].GetId())
+			c.Remember(ops[i].GetId())
 			delete(c.pending, ops[i].GetId())
 		}
 	}

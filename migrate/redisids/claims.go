@@ -49,16 +49,17 @@ type Record struct {
 // that changes, and can tell which claims are in doubt. recorded has the ids that were brought to
 // Ballast before, so that no release is missed while no Carrier runs.
 func (c *Carrier) Follow(recorded map[string]Record, bringAll func() error) error {
+	c.ForgetExpired()
 	c.keys, c.released = map[string]*keyState{}, map[string]Loss{}
 	c.claimed = map[string]bool{}
-	c.Large, c.Unread = "", ""
+	c.Large, c.unread, c.unfit = "", "", ""
 	c.recorded = recorded
 	defer func() { c.recorded = nil }()
 	for _, rule := range c.rules {
 		rule.found = 0
 	}
 	for id := range recorded {
-		c.remember(id)
+		c.Remember(id)
 	}
 	for id, expires := range c.pending { // a call has failed, and will be repeated
 		recorded[id] = Record{Brought: c.Now().UnixNano(), Expires: expires}
@@ -74,6 +75,8 @@ func (c *Carrier) Follow(recorded map[string]Record, bringAll func() error) erro
 	for id := range gone {
 		if record := recorded[id]; record.Released || !c.hasExpired(record.Expires) {
 			c.noteGone(id, record)
+		} else {
+			delete(c.known, digest(id))
 		}
 	}
 	return nil
@@ -131,6 +134,9 @@ func (c *Carrier) forget(key string, was *keyState) {
 // program.
 func (c *Carrier) release(key, member string, in *keyState) {
 	if c.hasExpired(in.expires) {
+		for _, id := range c.idsOf(key, member, in) {
+			delete(c.known, digest(id))
+		}
 		return
 	}
 	for _, id := range in.owner.ids(key, member) {
@@ -138,6 +144,45 @@ func (c *Carrier) release(key, member string, in *keyState) {
 			c.noteLoss(id, in.owner)
 		}
 	}
+}
+
+// idsOf returns the ids that a marker may stand for, by any rule.
+func (c *Carrier) idsOf(key, member string, in *keyState) []string {
+	ids := in.owner.ids(key, member)
+	for _, rule := range c.rulesOf(key) {
+		if rule != in.owner && rule.Type == in.kind {
+			ids = append(ids, rule.ids(key, member)...)
+		}
+	}
+	return slices.Compact(ids)
+}
+
+// ForgetExpired forgets the keys that have expired, for a Carrier that is not given their changes.
+func (c *Carrier) ForgetExpired() {
+	for key, state := range c.keys {
+		if c.hasExpired(state.expires) {
+			c.forget(key, state)
+		}
+	}
+}
+
+// Unconfirmed returns the ids of each marker, unless Ballast is known to have one of them.
+func (c *Carrier) Unconfirmed() (markers [][]string) {
+	take := func(key, member string, in *keyState) {
+		ids := slices.DeleteFunc(c.idsOf(key, member, in), func(id string) bool { return !isValid(id) })
+		if len(ids) > 0 && !slices.ContainsFunc(ids, c.knows) {
+			markers = append(markers, ids)
+		}
+	}
+	for key, state := range c.keys {
+		if state.kind == String {
+			take(key, "", state)
+		}
+		for member := range state.members {
+			take(key, member, state)
+		}
+	}
+	return markers
 }
 
 // Released returns the ids that Ballast has and that Redis has lost before their expiry.

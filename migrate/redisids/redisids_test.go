@@ -168,3 +168,26 @@ func TestLossesBesideHolds(t *testing.T) {
 		}
 	}
 }
+
+func TestACarrierForgetsIDsThatHaveExpired(t *testing.T) {
+	server := redistest.Start(t)
+	conn, err := redis.DialContext(t.Context(), "tcp", server.Address)
+	must(t, err)
+	defer conn.Close()
+	rules, _ := rulesFor(t, "'SET', KEYS[2], 1, 'NX'", "KEYS[2]", "paid:*")
+	server.Do(t, "SET paid:reported 1 EX 3600", "SET paid:unreported 1 EX 3600", "SET paid:kept 1")
+	now := time.Now()
+	carrier := &Carrier{Rules: rules, Ledger: "usd", Now: func() time.Time { return now }}
+	recorded := map[string]Record{"paid:reported": {}, "paid:unreported": {}, "paid:kept": {}, "paid:gone": {Expires: 1}}
+	must(t, carrier.Follow(recorded, func() error { return carrier.BringAll(t.Context(), conn, nil) }))
+	counts := []int{carrier.Count()}
+	now = now.Add(2 * time.Hour)
+	server.Do(t, "DEL paid:reported")
+	must(t, carrier.Bring(t.Context(), conn, []string{"paid:reported"}))
+	counts = append(counts, carrier.Count())
+	carrier.ForgetExpired()
+	counts = append(counts, carrier.Count(), len(carrier.keys), len(carrier.released))
+	if want := []int{3, 2, 1, 1, 0}; !slices.Equal(counts, want) {
+		t.Errorf("got %v, want %v", counts, want)
+	}
+}

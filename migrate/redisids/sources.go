@@ -1,20 +1,13 @@
 package redisids
 
 import (
-	"context"
-	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
-	"github.com/gomodule/redigo/redis"
-
 	"github.com/ballastdb/ballast/doors/redis/carried"
-	"github.com/ballastdb/ballast/doors/redis/keys"
 	"github.com/ballastdb/ballast/doors/redis/scripts"
 	"github.com/ballastdb/ballast/internal/render"
-	"github.com/ballastdb/ballast/migrate/redisbook"
 )
 
 // Source is a script or a pattern, with what was found for it.
@@ -115,71 +108,4 @@ func sketch(e scripts.Expression, placeholder string) string {
 		}
 	}
 	return text.String()
-}
-
-// maxLookalikes is how many keys Lookalikes names for a script.
-const maxLookalikes = 5
-
-// Lookalikes describes keys that the patterns leave out, and that a script which gets its whole key
-// may have written. Such a key is a string with the script's constant value. If the script has no
-// such value, its type is enough where the ids that were found may all be those of another script.
-// between runs before each page of keys.
-func (r *Rules) Lookalikes(ctx context.Context, conn redis.Conn, between func(context.Context) error) (found []string, err error) {
-	suspects := map[string]*rule{}
-	for _, of := range r.where(func(rule *rule) bool { return rule.getsKey() && !rule.byValue() }) {
-		sharesType := func(other *rule) bool { return other.getsKey() && other.Type == of.Type && other.script != of.script }
-		if of.Type == String && of.Value != "" || slices.ContainsFunc(r.rules, sharesType) {
-			suspects[of.script] = of
-		}
-	}
-	if len(suspects) == 0 {
-		return nil, nil
-	}
-	examples := map[string][]string{}
-	err = scan(ctx, conn, "SCAN", nil, "*", func(page []string) error {
-		if err := between(ctx); err != nil {
-			return err
-		}
-		return r.eachOtherKey(ctx, conn, page, func(key, kind, value string) {
-			prefix, _, _ := strings.Cut(key, ":")
-			for script, rule := range suspects {
-				resembles := kind == rule.Type && (kind != String || rule.Value == "" || rule.Value == value)
-				named := slices.ContainsFunc(examples[script], func(other string) bool { return strings.HasPrefix(other, prefix+":") })
-				if resembles && !named && len(examples[script]) < maxLookalikes {
-					examples[script] = append(examples[script], key)
-				}
-			}
-		})
-	})
-	for _, script := range slices.Sorted(maps.Keys(examples)) {
-		found = append(found, fmt.Sprintf("--ids leaves out keys that look like the ids of script %s, such as %.80q", script, examples[script]))
-	}
-	return found, err
-}
-
-// eachOtherKey passes on the type and the value of each key that has neither a balance nor ids,
-// unless the key is excluded.
-func (r *Rules) eachOtherKey(ctx context.Context, conn redis.Conn, page []string, take func(key, kind, value string)) error {
-	page = slices.DeleteFunc(page, func(key string) bool {
-		place, _ := r.balances.Find(key)
-		return place != keys.Nowhere || strings.HasPrefix(key, redisbook.MarkerPrefix) || r.Names(key) || r.balances.Exclude.Has(key)
-	})
-	if len(page) == 0 {
-		return nil
-	}
-	for _, key := range page {
-		if err := errors.Join(conn.Send("TYPE", key), conn.Send("GETRANGE", key, 0, maxValue)); err != nil {
-			return err
-		}
-	}
-	replies, err := redis.Values(redis.DoContext(conn, ctx, ""))
-	if err != nil {
-		return err
-	}
-	for i, key := range page {
-		kind, _ := replies[2*i].(string) // an ACL may hide the key
-		value, _ := replies[2*i+1].([]byte)
-		take(key, kind, string(value))
-	}
-	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/ballastdb/ballast/internal/render"
 )
@@ -43,7 +44,7 @@ type checklist struct {
 	// stopped means that the operator has already stopped the writes, so every scan costs downtime.
 	stopped bool
 	// other describes something in Redis that is neither a balance nor an id, if it has any.
-	// unexplained does the same, but passes over excluded keys.
+	// unexplained does the same, but passes over excluded keys, and ids that only their values show.
 	other, unexplained string
 }
 
@@ -91,10 +92,11 @@ func (m *mover) checkSetup(ctx context.Context, l *checklist) (err error) {
 	if err := m.connect(ctx); err != nil {
 		return err
 	}
-	l.other, err = m.Book.OtherData(ctx, m.conn, m.servers.primary.info, m.IDs.Names)
+	l.other, err = m.Book.OtherData(ctx, m.conn, m.servers.primary.info, func(page []string) ([]string, error) {
+		return slices.DeleteFunc(page, m.IDs.Names), nil
+	})
 	if err == nil && l.other != "" && (!l.stopped || !m.othersExcluded) {
-		isExplained := func(key string) bool { return m.IDs.Names(key) || m.Book.Exclude.Has(key) }
-		l.unexplained, err = m.Book.OtherData(ctx, m.conn, m.servers.primary.info, isExplained)
+		l.unexplained, err = m.IDs.Unexplained(ctx, m.conn, m.servers.primary.info, m.Book)
 		m.othersExcluded = err == nil && l.unexplained == ""
 	}
 	if err != nil {
@@ -142,6 +144,11 @@ func (m *mover) checkAll(ctx context.Context, r *request) error {
 		return err
 	}
 	r.sharded = l.sharded
+	if left := m.claimWait(r); left > longestClaimWait {
+		l.topic = writersTopic
+		l.add(Blocks, "the mover does not know how old its first ids are, so --claim-time would make the switch wait for %s. "+
+			"Give a shorter time, or switch when that time has passed", left.Round(time.Second))
+	}
 	m.board.keepWarnings(l.checks)
 	if r.DryRun && m.NoFence { // the switch itself checks this during its stop
 		l.topic = writersTopic

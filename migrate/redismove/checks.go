@@ -17,6 +17,7 @@ import (
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/migrate/cells"
 	"github.com/ballastdb/ballast/migrate/redisbook"
+	"github.com/ballastdb/ballast/migrate/redisids"
 )
 
 // This file has the topics of the checklist.
@@ -44,40 +45,30 @@ func (m *mover) keyWarnings() []string {
 	return warnings
 }
 
-func (m *mover) checkIDs(ctx context.Context, l *checklist) error {
-	const otherwise = "If a repeated change may take effect twice"
-	for _, reason := range m.lackingRules() {
-		l.risk(riskIDs, reason, otherwise)
+func (m *mover) checkIDs(_ context.Context, l *checklist) error {
+	if m.lacksFlags() {
+		l.risk(riskIDs, lackingFlags, redisids.TwiceAdvice)
 	}
 	for _, warning := range m.IDs.Warnings {
 		l.add(Warning, "%s", warning)
 	}
-	if l.unexplained != "" && len(m.IDs.Prefixes())+len(m.IDs.Unknown) == 0 {
-		l.add(Warning, "Redis has %s. If they remember the ids of payments, a repeated payment is credited twice after the switch. "+
-			"To bring the ids, start the mover with --scripts or --ids", l.unexplained)
-	}
-	if !m.bringsIDs() {
-		l.okIfEmpty("no ids are brought, and the last scan found no keys that could be ids")
-		return nil
-	}
 	for _, source := range m.IDs.Sources() {
-		if source.Missing {
-			l.risk(riskIDs, source.Text, "Check --scripts and --ids. If Redis has no such id")
-		} else {
+		if !source.Missing {
 			l.add(OK, "%s", source.Text)
 		}
 	}
-	if m.carrier.Unread != "" {
-		l.risk(riskIDs, m.carrier.Unread, otherwise)
+	gaps := m.carrier.Gaps()
+	if l.unexplained != "" {
+		gaps = append(gaps, redisids.GapOfOtherKeys(l.unexplained))
+	}
+	for _, gap := range gaps {
+		l.risk(riskIDs, gap.Finding, gap.Advice)
 	}
 	if m.carrier.Large != "" {
 		l.add(Warning, "writes stop while the mover reads all the ids in %q, because Redis does not say which are new", m.carrier.Large)
 	}
-	lookalikes, err := m.IDs.Lookalikes(ctx, m.conn, m.guardIfDue)
-	for _, finding := range lookalikes {
-		l.risk(riskIDs, finding, "If those keys remember payments, add them to --ids. If not, add them to --exclude. To ignore them")
-	}
-	return err
+	l.okIfEmpty("no ids are brought, and the last scan found no keys that could be ids")
+	return nil
 }
 
 func (m *mover) checkWriters(ctx context.Context, l *checklist) error {
@@ -94,13 +85,9 @@ func (m *mover) checkWriters(ctx context.Context, l *checklist) error {
 	default:
 		l.add(Accepted, "--claim-time 0 says that only scripts write ids, so no recent id is listed as in doubt")
 	}
-	switch {
-	case l.other == "":
-	case !m.NoFence:
+	if l.other != "" && !m.NoFence {
 		l.risk(riskOtherKeys, "the switch makes Redis refuse all writes, also to "+l.other,
 			"If programs must write there, start the mover with --no-fence, and "+aclRecipe+". Otherwise")
-	case l.unexplained != "" && m.bringsIDs() && !slices.Contains(l.accepted, riskOtherKeys):
-		l.add(Warning, "Redis has %s. If they remember payments, add them to --ids. Otherwise, give --accept %s", l.unexplained, riskOtherKeys)
 	}
 	return m.checkShadow(ctx, l)
 }

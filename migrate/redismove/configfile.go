@@ -2,13 +2,17 @@ package redismove
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"strings"
+
+	"github.com/gomodule/redigo/redis"
 )
 
-// The mover never puts the fence into a configuration file, because CONFIG REWRITE also writes
-// users and modules there, which can change what the file means. But others do: Sentinel rewrites
-// the file in every failover. So the mover rewrites a file only to remove a fence that an earlier
-// rewrite has saved. That adds no kind of line which the file does not have already.
+// During a move, the mover does not put the fence into a configuration file, because CONFIG REWRITE
+// also writes users and modules there, which can change what the file means. But others do: Sentinel
+// rewrites the file in every failover. So the mover rewrites a file to remove a fence that an earlier
+// rewrite has saved, and at the finish, after which no mover raises the fence again.
 
 // fenceNote is what tells whether the fence of one process is in its configuration file.
 type fenceNote struct {
@@ -39,6 +43,52 @@ func (n *node) countsRewrites() bool {
 }
 
 func (n *node) isRedis6() bool { return strings.HasPrefix(n.info["redis_version"], "6.") }
+
+// saveFence has a server keep the fence after a restart, or says that it will not.
+func (m *mover) saveFence(ctx context.Context, n *node) {
+	m.servers.noteFence(n) // before the rewrite, so that removeFence sees that
+	err := n.checkRewritable(ctx)
+	if err == nil {
+		_, err = redis.DoContext(n.conn, ctx, "CONFIG", "REWRITE")
+	}
+	if err != nil {
+		m.caution(`a restart of %s may lift the fence, because the mover cannot save it (%v). Add the line "%s %d" to the server's `+
+			"configuration", n.server.Address(), err, fenceSetting, n.minReplicas())
+		return
+	}
+	m.servers.notes.Rewritten[n.server.Address()] = true
+}
+
+// checkRewritable returns why a server may not start after CONFIG REWRITE. A server refuses a module
+// or a user that both its file and its command line name, and does not say where it has them from.
+func (n *node) checkRewritable(ctx context.Context) error {
+	switch {
+	case n.info["config_file"] == "":
+		return errors.New("the server has no configuration file")
+	case n.calls("config|rewrite") > 0: // another rewrite adds no such line
+		return nil
+	}
+	modules, err := redis.String(redis.DoContext(n.conn, ctx, "INFO", "modules"))
+	if err != nil {
+		return err
+	}
+	for line := range strings.Lines(modules) {
+		name, isModule := strings.CutPrefix(line, "module:name=")
+		name, _, _ = strings.Cut(name, ",")
+		if builtIn := name == "vectorset" || name == "lua"; isModule && !builtIn {
+			return fmt.Errorf("CONFIG REWRITE could name the module %s twice", name)
+		}
+	}
+	setting, err := redis.StringMap(redis.DoContext(n.conn, ctx, "CONFIG", "GET", "aclfile"))
+	if err != nil || setting["aclfile"] != "" {
+		return err
+	}
+	users, err := redis.Strings(redis.DoContext(n.conn, ctx, "ACL", "USERS"))
+	if len(users) > 1 {
+		return errors.New("CONFIG REWRITE could name a user twice")
+	}
+	return err
+}
 
 // removeFence gives a server its own setting back, also in its file if the fence was saved there.
 func (m *mover) removeFence(ctx context.Context, n *node) error {

@@ -38,8 +38,9 @@ type Request struct {
 	Step Step
 	// Code names the differences for Accept.
 	Code string
+	// Accept has the risks that the operator accepts.
+	Accept []string
 	// The rest is for Switch, Back and Finish. A handover gives up after a stop of MaxStop.
-	Accept  []string
 	DryRun  bool
 	MaxStop time.Duration
 	// ClaimTime is for how long before a switch a new id is in doubt; 0: DefaultClaimTime.
@@ -76,6 +77,8 @@ type Answer struct {
 	EarlierDoubts []Doubt `json:"earlier_doubts,omitempty"`
 	// Refused are the payments that the standby has refused, and that Ballast has not booked since.
 	Refused []Doubt `json:"refused,omitempty"`
+	// OnlyInRedisIDs are the ids that Status.OnlyInRedis counts.
+	OnlyInRedisIDs []Doubt `json:"only_in_redis_ids,omitempty"`
 	// Cautions are the warnings about this step.
 	Cautions []string `json:"cautions,omitempty"`
 	// Error says why the step was not taken. Unknown means that it may yet be.

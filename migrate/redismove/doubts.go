@@ -56,11 +56,21 @@ func (m *mover) loadDoubts() error {
 	return err
 }
 
-// awaitClaims waits until the ids that the mover has found, and whose age it does not know, are
-// too old to be in doubt.
+// longestClaimWait is for how long a switch waits by itself.
+const longestClaimWait = time.Minute
+
+// claimWait returns how long it takes until the ids that the mover has found, and whose age it does
+// not know, are too old to be in doubt.
+func (m *mover) claimWait(r *request) time.Duration {
+	if !m.bringsIDs() || r.OnlyScripts {
+		return 0
+	}
+	return r.ClaimTime - time.Since(m.idsScanned)
+}
+
 func (m *mover) awaitClaims(ctx context.Context, r *request) error {
-	left := func() time.Duration { return r.ClaimTime - time.Since(m.idsScanned) }
-	if !m.bringsIDs() || r.OnlyScripts || left() <= 0 {
+	left := func() time.Duration { return m.claimWait(r) }
+	if left() <= 0 {
 		return nil
 	}
 	m.board.note("The switch waits %.1f s, because the mover does not know how old the first ids are (--claim-time).", left().Seconds())

@@ -88,7 +88,7 @@ func (m *mover) mendFence(ctx context.Context) error {
 		s.noteFence(n)
 	}
 	unfenced := func() []*node {
-		return where(s.ours, func(n *node) bool { return !m.NoFence && !s.isFenced(n) && !n.move.Left })
+		return where(s.ours, func(n *node) bool { return !m.NoFence && !s.isFenced(n) && !m.hasLeft(n.move) })
 	}
 	wrong := unfenced()
 	if m.phase.redisServes() {
@@ -139,6 +139,26 @@ func (s *servers) setMinReplicas(ctx context.Context, n *node, value int, rewrit
 		}
 	}
 	return firstError(replies), nil
+}
+
+// evalPastFence lifts the fence, runs a script and raises the fence again in one transaction, so
+// that no other client gets in between. If fence is 0, it leaves the setting alone.
+func evalPastFence(ctx context.Context, conn redis.Conn, fence int, args redis.Args) (any, error) {
+	setFence, at := func(int) error { return nil }, 0
+	if fence != 0 {
+		setFence, at = func(value int) error { return conn.Send("CONFIG", "SET", fenceSetting, value) }, 1
+	}
+	if err := errors.Join(conn.Send("MULTI"), setFence(0), conn.Send("EVAL", args...), setFence(fence)); err != nil {
+		return nil, err
+	}
+	replies, err := redis.Values(redis.DoContext(conn, ctx, "EXEC"))
+	if errors.Is(err, redis.ErrNil) {
+		return nil, errStateChanged
+	}
+	if err := errors.Join(err, firstError(replies)); err != nil {
+		return nil, err
+	}
+	return replies[at], nil
 }
 
 func firstError(replies []any) error {

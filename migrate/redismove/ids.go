@@ -19,6 +19,9 @@ import (
 // This file keeps Ballast from applying an id that Redis has applied. Ids come to Ballast all the
 // time, so that only the last ones are left for the stop. They go to Redis with their entries.
 
+// sweepEvery is how often the mover forgets expired ids while Ballast serves.
+const sweepEvery = 10 * time.Second
+
 func (m *mover) bringsIDs() bool {
 	return len(m.IDs.Prefixes()) > 0
 }
@@ -45,6 +48,7 @@ func (m *mover) bringAllIDs(ctx context.Context) error {
 		err = m.connect(ctx)
 	}
 	if err == nil {
+		m.idTracker.restart(m.servers.primary.info.Keys())
 		err = m.carrier.Follow(recorded, func() error { return m.carrier.BringAll(ctx, m.conn, m.guardIfDue) })
 	}
 	if err == nil {
@@ -53,7 +57,8 @@ func (m *mover) bringAllIDs(ctx context.Context) error {
 	return err
 }
 
-// recordedIDs returns the ids that were brought to Ballast. They matter only while Redis serves.
+// recordedIDs returns the ids that were brought to Ballast, and have not expired. They matter only
+// while Redis serves.
 func (m *mover) recordedIDs(ctx context.Context) (map[string]redisids.Record, error) {
 	recorded := map[string]redisids.Record{}
 	if err := m.feed.awaitEntry(ctx, m.newest); err != nil || !m.phase.copiesFromRedis() || !m.feed.hasIDs() {
@@ -66,7 +71,9 @@ func (m *mover) recordedIDs(ctx context.Context) (map[string]redisids.Record, er
 			if opinfo.AppliedElsewhere(e) {
 				id := e.GetOperationId()
 				released := m.doubts.Reasons[id] == Released || m.doubts.Reasons[id] == unlisted
-				recorded[id] = redisids.Record{Brought: e.GetLogTime(), Expires: e.GetEventTime(), Released: released}
+				if expires := e.GetEventTime(); released || expires == 0 || m.age(expires) < 0 {
+					recorded[id] = redisids.Record{Brought: e.GetLogTime(), Expires: expires, Released: released}
+				}
 			}
 		}
 		return m.guardIfDue(ctx)
@@ -80,18 +87,23 @@ func (m *mover) carryIDs(ctx context.Context) error {
 	}
 	if !m.phase.copiesFromRedis() { // all ids are read again when Redis serves
 		m.idTracker.keys.take()
+		if time.Since(m.idsSwept) >= sweepEvery {
+			m.idsSwept = time.Now()
+			m.carrier.ForgetExpired()
+		}
 		m.showIDs()
 		return nil
 	}
-	if m.idsScanned.IsZero() {
-		if err := m.bringAllIDs(ctx); err != nil {
-			return err
-		}
-	}
-	if err := inOrder(ctx, m.idTracker.flush, m.connect); err != nil {
+	err := inOrder(ctx, m.idTracker.flush, m.connect)
+	if err != nil {
 		return err
 	}
-	if err := m.carrier.Bring(ctx, m.conn, m.idTracker.keys.take()); err != nil {
+	if changed, complete := m.idTracker.take(); complete && !m.idsScanned.IsZero() {
+		err = m.carrier.Bring(ctx, m.conn, changed)
+	} else {
+		err = m.bringAllIDs(ctx)
+	}
+	if err != nil {
 		return err
 	}
 	m.showIDs()
@@ -163,10 +175,16 @@ func (m *mover) readEntries(
 
 // lackingRules says why the mover does not know where Redis has all its ids.
 func (m *mover) lackingRules() []string {
-	if len(m.IDs.Prefixes())+len(m.IDs.Unknown) == 0 && m.feed.hasIDs() {
-		return []string{"ids were brought to this ledger before, but this mover runs without --scripts and --ids. Start it with both flags"}
+	if m.lacksFlags() {
+		return []string{lackingFlags}
 	}
 	return slices.Clone(m.IDs.Unknown)
+}
+
+const lackingFlags = "ids were brought to this ledger before, but this mover runs without --scripts and --ids. Start it with both flags"
+
+func (m *mover) lacksFlags() bool {
+	return len(m.IDs.Prefixes())+len(m.IDs.Unknown) == 0 && m.feed.hasIDs()
 }
 
 // checkIDsKept refuses to go back if Redis would lack ids that either side has applied.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ballastdb/ballast/doors/redis/carried"
 	"github.com/ballastdb/ballast/migrate/redisbook"
 )
 
@@ -17,23 +18,15 @@ import (
 // One write to Redis decides: it stops a mover's writes, and tells every later mover to settle
 // (settle.go). A replica keeps its fence until it has that write.
 func Leave(ctx context.Context, o Options, r Request) (*Answer, error) {
-	if _, err := openFeed(o, nil); err != nil { // the notes may be those of another ledger
-		return nil, err
-	}
-	s, err := knownServers(o)
+	m, err := newVisitor(ctx, o, r)
 	if err != nil {
 		return nil, err
 	}
+	s := m.servers
 	defer s.close()
-	o.Note = func(string, ...any) {} // the answer has the warnings
-	m := &mover{Options: o, board: newBoard(o), servers: s, current: &request{Request: r}}
 	defer m.disconnect()
-	s.survey(ctx, s.all)
-	if err := s.choosePrimary(""); err != nil {
-		return nil, err
-	}
-	m.board.setServers(s)
-	if s.primary.move.isAtRest() && !s.isFenced(s.primary) { // there is no switch to undo
+	state := s.primary.move
+	if state.isAtRest() && !s.isFenced(s.primary) && !s.missesSwitch(state) && !slices.Contains(r.Accept, riskCopy) {
 		m.board.setPhase(Following)
 		return m.board.show(false), nil
 	}
@@ -48,7 +41,44 @@ func Leave(ctx context.Context, o Options, r Request) (*Answer, error) {
 	if r.DryRun && !m.state.Left && m.state.Serving != servedByRedis {
 		a.Phase = Switched
 	}
+	if m.neverSwitched() {
+		a.Phase = Following
+	}
 	return a, nil
+}
+
+// newVisitor returns a mover that has found the servers, for a command that runs without the real
+// mover. The caller must close the servers.
+func newVisitor(ctx context.Context, o Options, r Request) (*mover, error) {
+	if _, err := openFeed(o, nil); err != nil { // the notes may be those of another ledger
+		return nil, err
+	}
+	s, err := knownServers(o)
+	if err != nil {
+		return nil, err
+	}
+	s.survey(ctx, s.all)
+	if err := s.choosePrimary(""); err != nil {
+		s.close()
+		return nil, err
+	}
+	o.Note = func(string, ...any) {} // the answer has the warnings
+	m := &mover{Options: o, board: newBoard(o), servers: s, current: &request{Request: r}}
+	m.board.setServers(s)
+	return m, nil
+}
+
+// missesSwitch reports whether the mover's notes have a switch that a state does not know of.
+func (s *servers) missesSwitch(state moveState) bool {
+	if state.Serving == servedByNeither {
+		state.Turn = state.Turn.Ballast()
+	}
+	return s.notes.Turn.IsBallast() && state.Turn < s.notes.Turn
+}
+
+// neverSwitched reports whether the fence belongs to a switch that did not get as far as "go".
+func (m *mover) neverSwitched() bool {
+	return m.state.Fencing != "" && m.state.Fencing == m.servers.primary.info["master_replid"]
 }
 
 func (m *mover) leave(ctx context.Context, r Request) error {
@@ -61,10 +91,13 @@ func (m *mover) leave(ctx context.Context, r Request) error {
 	if err != nil {
 		return err
 	}
-	if m.hasFinished() {
+	switch {
+	case m.neverSwitched():
+		m.caution("a switch was interrupted before Ballast served, so Redis lacks nothing")
+	case m.hasFinished():
 		m.caution("Redis lacks what Ballast has booked after that entry. The move is finished, so no mover will settle those entries, " +
 			"or put the ledger on standby. Keep Ballast's callers and top-up workers stopped, and book the entries in Redis yourself")
-	} else {
+	default:
 		m.caution("Redis lacks what Ballast has booked after that entry. Until the mover has settled, that money can be spent twice, " +
 			"so a balance can fall below 0. Keep Ballast's callers and top-up workers stopped, and run the mover when Ballast is back")
 	}
@@ -110,15 +143,20 @@ func (m *mover) recordLeaving(ctx context.Context, r Request) (err error) {
 	if m.state.Sharded {
 		return errors.New("the database is sharded, so its copy is current up to no single entry. Going back needs Ballast")
 	}
-	if flaw := m.flawOfCopy(); flaw != "" && !m.state.Left && !slices.Contains(r.Accept, riskCopy) {
+	recorded, accepted := m.state.Left && !m.servers.missesSwitch(m.state), slices.Contains(r.Accept, riskCopy)
+	if flaw := m.flawOfCopy(); flaw != "" && !recorded && !accepted {
 		return fmt.Errorf("nothing was changed, because Redis is no true copy of ledger %s: %s. To let Redis serve with the balances "+
 			"that it has, give --accept %s", m.Ledger, flaw, riskCopy)
 	}
-	if r.DryRun || m.state.Left {
+	if r.DryRun || recorded && !accepted {
 		return nil
 	}
 	next := m.state
 	next.Serving, next.Left = servedByRedis, true
+	next.Turn = max(next.Turn, m.servers.notes.Turn).Ballast().Redis()
+	if accepted || m.state.Turn == 0 { // Redis may not know the turn of the last switch
+		next.Turn = max(next.Turn, carried.RedisTurnAt(time.Now()))
+	}
 	if m.hasFinished() {
 		return m.setState(ctx, next)
 	}
@@ -134,11 +172,13 @@ func (m *mover) hasFinished() bool {
 func (m *mover) flawOfCopy() string {
 	s := m.servers
 	switch {
+	case m.neverSwitched():
+		return ""
 	case m.state.Serving == "":
 		return fmt.Sprintf("it lacks the key %s, so it has at best the balances of the switch", s.markerKey+stateSuffix)
 	case m.state.Entry == 0 && s.isFenced(s.primary):
 		return "it has the fence, but no record of a switch, so it has at best the balances of the switch"
-	case m.state.Flaw == "" && s.primary.marker < s.notes.Served-markerSlack:
+	case s.missesSwitch(m.state), m.state.Flaw == "" && s.primary.marker < s.notes.Served-markerSlack:
 		return "it has come back with old data"
 	}
 	return m.state.Flaw
@@ -157,7 +197,7 @@ func (m *mover) noticeLeaving(ctx context.Context) {
 		if err != nil {
 			continue
 		}
-		if state.Left {
+		if m.hasLeft(state) {
 			m.board.showLeft(state.Entry)
 		}
 		return

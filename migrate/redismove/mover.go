@@ -8,7 +8,8 @@
 //
 // Which side serves is recorded in Ballast (phase.go). The fence that makes Redis refuse writes
 // follows from that record (fence.go). The one exception is going back while Ballast is down, which
-// is recorded in Redis (leave.go), and settled afterwards (settle.go).
+// is recorded in Redis (leave.go), and settled afterwards (settle.go). Programs learn the side from
+// both records (turn.go).
 //
 // An operator's commands reach the mover through a socket (control.go). Applied ids move with the
 // balances (ids.go), and those that prove no payment are named (doubts.go). A switch begins with a
@@ -21,6 +22,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/gomodule/redigo/redis"
@@ -73,12 +75,13 @@ const (
 	riskCopy      = "copy"
 )
 
-// The values of Options.Accept, and those of Request.Accept for Switch, Back and Finish.
+// The values of Options.Accept, and those of Request.Accept for the other steps.
 var (
 	StartRisks  = []string{riskUsed, riskSource, riskHistory, riskRestore, riskGap, riskKeys}
 	SwitchRisks = []string{riskOtherKeys, riskReplicas, riskScripts, riskRehearsal, riskIDs}
 	BackRisks   = []string{riskTerms, riskIDs, riskCopy}
-	FinishRisks = []string{riskReplicas}
+	AcceptRisks = []string{riskIDs}
+	FinishRisks = []string{riskReplicas, riskIDs}
 )
 
 const (
@@ -98,21 +101,23 @@ type mover struct {
 	requests chan *request
 	changed  nameSet // accounts to compare
 
-	phase     Phase
-	version   uint64     // of the standby account
-	recorded  uint64     // sequence number of the phase's entry
-	newest    uint64     // sequence number of the mover's newest entry
-	submitted sync.Mutex // guards newest while calls overlap
-	servers   *servers
-	guarded   time.Time
-	accepted  map[string]Difference
-	debtors   map[string]bool // accounts whose balance in Redis is below their floor
+	phase        Phase
+	version      uint64     // of the standby account
+	recorded     uint64     // sequence number of the phase's entry
+	newest       uint64     // sequence number of the mover's newest entry
+	submitted    sync.Mutex // guards newest while calls overlap
+	recordedTurn atomic.Int64
+	servers      *servers
+	guarded      time.Time
+	accepted     map[string]Difference
+	debtors      map[string]bool // accounts whose balance in Redis is below their floor
 	// othersExcluded means that the last full scan found only balances, ids and excluded keys.
 	othersExcluded bool
 	// unwritten means that Redis could not take a change, whose account the next pass compares.
 	unwritten bool
 	carrier   *redisids.Carrier
 	idsDue    time.Time
+	idsSwept  time.Time
 	doubts    doubtNotes
 	current   *request // the step that is being taken, or nil
 
@@ -126,6 +131,9 @@ type mover struct {
 	tail      *tail     // nil until entries are written to Redis
 	// idsScanned is when all ids were last read; zero if that is due.
 	idsScanned time.Time
+	funds      settledFunds
+	// listedUnmoved means that the ids which only Redis has were listed (unmoved.go).
+	listedUnmoved bool
 }
 
 // fatalError ends the mover. After any other error, it connects to Redis again.
@@ -196,7 +204,7 @@ func (m *mover) work(ctx context.Context) error {
 
 // session compares everything, and then follows the changes for as long as none can be missed.
 func (m *mover) session(ctx context.Context) error {
-	m.run = ""
+	m.run, m.listedUnmoved = "", false
 	m.hashes = map[string][]string{}
 	defer m.disconnect()
 	defer m.closeTail()
@@ -222,7 +230,7 @@ func (m *mover) session(ctx context.Context) error {
 	m.board.note("Comparing all balances of %s with ledger %s.", primary.server, m.Ledger)
 	err = inOrder(ctx, m.guard, m.markAll, m.guard, m.begin, m.bringAllIDs, m.warn)
 	for err == nil {
-		err = inOrder(ctx, m.pass, m.takeRequest)
+		err = inOrder(ctx, m.pass, m.listUnmovedIfDue, m.takeRequest)
 	}
 	return err
 }
@@ -283,6 +291,7 @@ func (m *mover) guard(ctx context.Context) error {
 	}
 	m.board.setPhase(m.phase)
 	m.board.setServers(m.servers)
+	m.servers.notes.Turn = m.turn()
 	return errors.Join(m.servers.save(), m.feed.saveIfDue())
 }
 
@@ -297,7 +306,7 @@ func (m *mover) guardPrimary(ctx context.Context) error {
 			return err
 		}
 		return inOrder(ctx, m.mendState, s.advanceMarker)
-	case m.state.Left && m.phase != notBegun:
+	case m.hasLeft(m.state) && m.phase != notBegun:
 		return m.beginSettling(ctx)
 	}
 	if err := s.noteLostData(s.primary.marker); err != nil {
@@ -357,7 +366,8 @@ type nameSet struct {
 	names []string
 }
 
-func (s *nameSet) add(names ...string) {
+// add returns the size of the set.
+func (s *nameSet) add(names ...string) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.has == nil {
@@ -369,6 +379,7 @@ func (s *nameSet) add(names ...string) {
 			s.names = append(s.names, name)
 		}
 	}
+	return len(s.names)
 }
 
 // take empties the set.

@@ -23,6 +23,7 @@ const (
 // markAll has the next pass compare every account of both sides.
 func (m *mover) markAll(ctx context.Context) error {
 	m.Book.Server = m.servers.primary.server
+	m.tracker.restart(m.servers.primary.info.Keys())
 	balances := 0
 	for row, err := range m.Book.Rows(ctx) {
 		if errors.As(err, new(*importer.UsageError)) {
@@ -63,7 +64,14 @@ func (m *mover) takeChanged(ctx context.Context) ([]string, error) {
 	if err := inOrder(ctx, m.tracker.flush, m.connect); err != nil {
 		return nil, err
 	}
-	for _, key := range m.tracker.keys.take() {
+	changed, complete := m.tracker.take()
+	if !complete {
+		if err := inOrder(ctx, m.markAll, m.connect); err != nil {
+			return nil, err
+		}
+		changed = m.tracker.keys.take() // markAll has added the shared hashes
+	}
+	for _, key := range changed {
 		accounts, err := m.Book.AccountsOf(ctx, m.conn, key)
 		if err != nil {
 			return nil, err

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/doors/redis/carried"
 	"github.com/ballastdb/ballast/internal/limits"
 	"github.com/ballastdb/ballast/internal/render"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -38,13 +39,13 @@ const (
 	// Settling: an operator has gone back without Ballast. Redis serves, and gets the entries that
 	// it lacks.
 	Settling Phase = "settling"
-	// Finished: Ballast serves for good, and Redis has no fence.
+	// Finished: Ballast serves for good, and Redis keeps the fence until an operator lifts it.
 	Finished Phase = "finished"
 	// abandoned: Redis serves, and the ledger stays on standby. Another move may begin.
 	abandoned Phase = "abandoned"
 )
 
-const phasePrefix = "redis move: "
+const phasePrefix = carried.PhasePrefix
 
 var freezes = map[Phase]client.Freeze{
 	Following: client.FullyFrozen, Rehearsing: client.DebitsFrozen, Switched: client.Thawed, returning: client.Thawed,
@@ -172,7 +173,8 @@ func (m *mover) record(ctx context.Context, phase Phase) error {
 	// A program may go on claiming in Redis, and then send the same id to Ballast.
 	m.carrier.OnlyReads = !phase.copiesFromRedis()
 	m.version++
+	before := m.phase
 	m.phase, m.recorded = phase, results[0].GetSequence()
 	m.board.setPhase(phase)
-	return nil
+	return m.advanceTurn(ctx, before, phase)
 }

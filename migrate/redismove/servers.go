@@ -11,6 +11,7 @@ import (
 
 	"github.com/gomodule/redigo/redis"
 
+	"github.com/ballastdb/ballast/doors/redis/carried"
 	"github.com/ballastdb/ballast/migrate/redisbook"
 )
 
@@ -40,6 +41,8 @@ type serverNotes struct {
 	Addresses []string // the proven ones
 	Marker    int64
 	Keys      string // the rules and the unit
+	// Turn shows an operator who goes back without Ballast that Redis has forgotten a switch.
+	Turn carried.Turn
 	// Served is the last marker that was written while Redis served. LostData means that the
 	// primary has had an older one since. Going back renews the marker, but not the lost ids.
 	Served   int64

@@ -56,6 +56,7 @@ type Change struct {
 const (
 	reasonNoID      = "no_id"     // Redis keeps no such ids
 	reasonExpired   = "expired"   // Redis may have forgotten the id
+	reasonFunds     = "funds"     // Redis may have refused a repeat for lack of money
 	reasonClaimed   = "claimed"   // Redis has the id, but the program may have claimed it for Ballast
 	reasonOtherForm = "other"     // Redis has no such operation, so a caller would have sent another
 	reasonAutomatic = "automatic" // Redis's programs may have made the same expiry or renewal
@@ -105,9 +106,9 @@ func (m *mover) settleEntries(ctx context.Context, entries []*ballastv1.Entry, n
 	if err != nil {
 		return err
 	}
-	s := m.scriptWithList()
+	s, own := m.scriptWithList(), m.funds.ownBalances(balances)
 	for _, operation := range operationsIn(entries) {
-		b, err := m.bookingOf(s, operation, balances)
+		b, err := m.bookingOf(s, operation, balances, m.funds.covers(operation, own))
 		if err != nil {
 			return err
 		}
@@ -127,8 +128,9 @@ func (m *mover) scriptWithList() *script {
 	return s
 }
 
-// bookingOf decides what the script does with the entries of one operation.
-func (m *mover) bookingOf(s *script, entries []*ballastv1.Entry, balances map[string]redisbook.Balance) (booking, error) {
+// bookingOf decides what the script does with the entries of one operation. covered means that
+// Redis had the money for it.
+func (m *mover) bookingOf(s *script, entries []*ballastv1.Entry, balances map[string]redisbook.Balance, covered bool) (booking, error) {
 	first, effects := entries[0], effectsOf(entries)
 	u := Unbooked{Entry: first.GetSequence(), Time: time.Unix(0, first.GetLogTime()).UTC(), ID: first.GetOperationId()}
 	u.Action = actionOf[first.GetKind()]
@@ -147,6 +149,9 @@ func (m *mover) bookingOf(s *script, entries []*ballastv1.Entry, balances map[st
 		}
 	} else if m.state.Flaw != "" { // a restored cluster settles its open top-ups a second time
 		u.Reason = reasonCopy
+	}
+	if !covered {
+		u.Reason = cmp.Or(u.Reason, reasonFunds)
 	}
 	if !writable {
 		u.Reason = reasonKey
@@ -333,31 +338,41 @@ func (m *mover) decide(ctx context.Context, r *request) error {
 			return err
 		}
 	}
-	s := m.scriptWithList()
-	for _, u := range drop {
-		s.Bookings = append(s.Bookings, booking{Entry: u.field()})
-	}
-	if _, err := m.commit(ctx, s, m.state); err != nil {
+	if err := m.dropListed(ctx, drop, m.state); err != nil {
 		return err
 	}
 	if len(book)+len(drop) > 0 {
 		m.board.note("An operator has booked %s in Redis, and dropped %d.", render.Count(len(book), "entry", "entries"), len(drop))
 	}
 	left, err := m.readUnbooked(ctx)
+	if slices.Contains(r.Book, AllEntries) && slices.ContainsFunc(left, func(u Unbooked) bool { return u.Reason == reasonClaimed }) {
+		m.caution("--book all has left out the entries whose ids Redis has. Book or drop those by their numbers")
+	}
 	if err != nil || len(left) > 0 && len(book)+len(drop) > 0 {
 		return err
 	}
 	return m.endSettling(ctx, r.Accept)
 }
 
-// choose returns the entries to book and to drop. AllEntries stands for those that are not named.
+// dropListed takes entries off the list, and stores a state.
+func (m *mover) dropListed(ctx context.Context, list []Unbooked, next moveState) error {
+	s := m.scriptWithList()
+	for _, u := range list {
+		s.Bookings = append(s.Bookings, booking{Entry: u.field()})
+	}
+	_, err := m.commit(ctx, s, next)
+	return err
+}
+
+// choose returns the entries to book and to drop. AllEntries stands for those that are not named,
+// but books none whose id Redis has.
 func choose(list []Unbooked, toBook, toDrop []string) (book, drop []Unbooked, _ error) {
 	listed := map[string]bool{AllEntries: true}
 	for _, u := range list {
 		entry := strconv.FormatUint(u.Entry, 10)
 		listed[entry] = true
 		switch {
-		case slices.Contains(toBook, entry), slices.Contains(toBook, AllEntries) && !slices.Contains(toDrop, entry):
+		case slices.Contains(toBook, entry), slices.Contains(toBook, AllEntries) && !slices.Contains(toDrop, entry) && u.Reason != reasonClaimed:
 			book = append(book, u)
 		case slices.Contains(toDrop, entry), slices.Contains(toDrop, AllEntries):
 			drop = append(drop, u)
@@ -401,7 +416,7 @@ func (m *mover) bookListed(ctx context.Context, list []Unbooked) error {
 		if u.Reason != reasonAutomatic {
 			b.IDs = m.markers(s, u.ID, u.Action, 0)
 		}
-		if u.IDMissing {
+		if u.Reason != reasonClaimed && !strings.HasPrefix(u.ID, settledPrefix) { // the id of either is only a claim
 			b.IfNew, b.IfKnown = doBook, doSkip
 		}
 		s.Bookings = append(s.Bookings, b)

@@ -42,7 +42,7 @@ func newWriter(t *testing.T) (*mover, *redistest.Server) {
 	must(t, s.choosePrimary(""))
 	c, err := client.New([]string{server.Address}) // only for its clock
 	must(t, err)
-	m := &mover{Options: o, client: c, board: newBoard(o), servers: s, phase: Settling}
+	m := &mover{Options: o, client: c, board: newBoard(o), servers: s, phase: Settling, carrier: &redisids.Carrier{Rules: o.IDs}}
 	t.Cleanup(func() {
 		m.disconnect()
 		must(t, c.Close())
@@ -278,4 +278,31 @@ func TestAListedEntrySurvivesAnotherWithItsNumber(t *testing.T) {
 	if left, err := m.readUnbooked(t.Context()); err != nil || len(left) > 0 {
 		t.Errorf("the list is %v: %v", left, err)
 	}
+}
+
+// Ballast fails just after the fence. The same state on a promoted replica proves nothing.
+func TestGoingBackBeforeTheSwitchNeedsNoFlag(t *testing.T) {
+	for _, promoted := range []bool{false, true} {
+		m, server := newWriter(t)
+		must(t, inOrder(t.Context(), m.announceFence, m.fenceAll))
+		if promoted {
+			server.Do(t, "REPLICAOF "+strings.Replace(server.Address, ":", " ", 1), "REPLICAOF NO ONE")
+		}
+		answer, err := Leave(t.Context(), m.Options, Request{})
+		if (err != nil) != promoted || err == nil && (answer.Phase != Following || answer.Fenced) {
+			t.Errorf("promoted: %t; %+v: %v", promoted, answer, err)
+		}
+	}
+}
+
+// The entry was listed by a mover that had no rules for ids.
+func TestBookingSkipsAnEntryWhoseIDRedisHas(t *testing.T) {
+	m, server := newWriter(t)
+	var err error
+	m.IDs, err = redisids.NewRules(t.Context(), nil, nil, []string{"paid:*"}, m.Book)
+	must(t, err)
+	server.Do(t, "HSET ballast-move:usd:unbooked 7 {}", "SET paid:7 1")
+	listed := Unbooked{Entry: 7, ID: "paid:7", Reason: reasonNoID, Changes: []Change{{Account: "a", Units: 30}}}
+	must(t, m.bookListed(t.Context(), []Unbooked{listed}))
+	m.wantBalance(t, "a", 100)
 }

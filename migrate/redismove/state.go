@@ -8,10 +8,11 @@ import (
 
 	"github.com/gomodule/redigo/redis"
 
+	"github.com/ballastdb/ballast/doors/redis/carried"
 	"github.com/ballastdb/ballast/internal/limits"
 )
 
-// Values of moveState.Serving. Programs read them.
+// Values of moveState.Serving.
 const (
 	servedByRedis   = "redis"
 	servedByBallast = "ballast"
@@ -31,6 +32,11 @@ const (
 // untrue.
 type moveState struct {
 	Serving string `redis:"serving"`
+	// Turn is what programs read (turn.go).
+	Turn carried.Turn `redis:"turn"`
+	// Fencing is the primary's replication id, from before the fence until the switch is announced.
+	// A restart and a failover change that id, so while it fits, there has been no switch.
+	Fencing string `redis:"fencing"`
 	// Entry is the position: Redis has every entry of the ledger up to this one, and no later one.
 	// It is 0 from the time when Redis serves again until the next switch.
 	Entry uint64 `redis:"entry"`
@@ -38,6 +44,8 @@ type moveState struct {
 	Time int64 `redis:"time"`
 	// Left means that an operator has gone back without Ballast, and that settling has not ended.
 	Left bool `redis:"left"`
+	// LeftAt is the position at which settling began.
+	LeftAt uint64 `redis:"left_at"`
 	// Flaw says why Redis is no true copy of the ledger at Entry; empty if it is one.
 	Flaw string `redis:"flaw"`
 	// Sharded means that no script can write all keys at once.
@@ -56,10 +64,14 @@ type moveState struct {
 func (s moveState) isAtRest() bool { return s == s.atRest(s.Since) }
 
 func (s moveState) atRest(since uint64) moveState {
-	return moveState{Serving: servedByRedis, Since: since, IDEvidence: s.IDEvidence}
+	return moveState{Serving: servedByRedis, Turn: s.Turn, Since: since, IDEvidence: s.IDEvidence}
 }
 
-func (m *mover) stateAtRest() moveState { return m.state.atRest(m.recorded) }
+func (m *mover) stateAtRest() moveState {
+	rest := m.state.atRest(m.recorded)
+	rest.Turn = max(rest.Turn, m.turn()).Redis()
+	return rest
+}
 
 var errStateChanged = errors.New("an operator has gone back without Ballast, or another mover writes to Redis")
 
@@ -79,13 +91,15 @@ func (m *mover) mendState(ctx context.Context) error {
 	wanted := m.state
 	switch m.phase {
 	case Following, Rehearsing:
-		if !wanted.isAtRest() || wanted.Since > m.recorded {
+		if !wanted.isAtRest() || wanted.Since > m.recorded || wanted.Turn == 0 {
 			wanted = m.stateAtRest()
 		}
 	case Switched:
-		wanted.Serving = servedByBallast
+		wanted.Serving, wanted.Turn = servedByBallast, max(wanted.Turn, m.turn()).Ballast()
+		wanted.Left, wanted.LeftAt, wanted.Fencing = false, 0, ""
 	case Settling:
 		wanted.Serving, wanted.Left = servedByRedis, true
+		wanted.Turn = max(wanted.Turn, m.turn()).Redis()
 	default:
 	}
 	if wanted == m.state {
@@ -94,11 +108,25 @@ func (m *mover) mendState(ctx context.Context) error {
 	if err := m.checkInCharge(ctx); err != nil {
 		return err
 	}
+	if m.state.Left && m.phase == Switched {
+		return m.undoLeaving(ctx, wanted)
+	}
 	err := m.setState(ctx, wanted)
 	if errors.As(err, new(redis.Error)) && m.state == (moveState{}) && m.phase.copiesFromRedis() {
 		return nil // following needs no right to run scripts, and the checklist names what is missing
 	}
 	return err
+}
+
+// undoLeaving handles a Redis that has come back with the record of an earlier way back. The entries
+// that it lists were decided long ago.
+func (m *mover) undoLeaving(ctx context.Context, next moveState) error {
+	list, err := m.readUnbooked(ctx)
+	if err != nil {
+		return err
+	}
+	m.board.setUnbooked(nil)
+	return m.dropListed(ctx, list, next)
 }
 
 // checkNotRewound lets Redis go on serving if Ballast was restored to a time before the way back.

@@ -39,6 +39,8 @@ type Status struct {
 	// phase is Settling.
 	Unbooked   int `json:"unbooked,omitempty"`
 	OpenTopUps int `json:"open_top_ups,omitempty"`
+	// OnlyInRedis counts the ids that Redis has taken after the switch, and that Ballast lacks.
+	OnlyInRedis int `json:"only_in_redis,omitempty"`
 	// Differ counts the accounts with a Difference, and WithTerms those with Terms.
 	Differ    int `json:"differ"`
 	WithTerms int `json:"with_terms"`
@@ -154,6 +156,7 @@ type board struct {
 	terms       map[string]string
 	doubts      map[string]string // why each id is in doubt
 	refused     []Doubt
+	unmoved     []Doubt
 	unbooked    []Unbooked
 	servers     []*redisbook.Server // the primary first
 	shown       []shownList
@@ -179,7 +182,7 @@ func (b *board) update(change func(*Status)) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.now.Differ, b.now.WithTerms = len(b.differences), len(b.terms)
-	b.now.Unbooked = len(b.unbooked)
+	b.now.Unbooked, b.now.OnlyInRedis = len(b.unbooked), len(b.unmoved)
 	b.now.LagSeconds = time.Since(b.current).Seconds()
 	if b.now.Phase == Switched {
 		b.now.LagSeconds = time.Since(earliest(b.current, b.inRedis)).Seconds()
@@ -259,6 +262,27 @@ func (b *board) copied(entry uint64, asOf time.Time) {
 }
 
 func (b *board) setUnbooked(list []Unbooked) { b.update(func(*Status) { b.unbooked = list }) }
+
+func (b *board) setUnmoved(list []Doubt) {
+	b.update(func(*Status) {
+		if len(list) > len(b.unmoved) {
+			b.say("warning: Redis has %s that Ballast lacks. To list them: ballast redis move status", render.Count(len(list), "id", "ids"))
+		}
+		b.unmoved = list
+	})
+}
+
+// hasWritten reports whether a balance has changed in Redis while Ballast serves.
+func (b *board) hasWritten() (has bool) {
+	b.update(func(*Status) {
+		for _, d := range b.differences {
+			if has = d.Kind == Written; has {
+				return
+			}
+		}
+	})
+	return has
+}
 
 func (b *board) setWarnings(warnings []string) {
 	b.update(func(s *Status) {
@@ -366,6 +390,7 @@ func (b *board) show(withTerms bool) *Answer {
 	a := &Answer{Differences: []Difference{}}
 	b.update(func(s *Status) {
 		a.Status, a.Refused, a.UnbookedEntries = *s, b.refused, b.unbooked
+		a.OnlyInRedisIDs = b.unmoved
 		var acceptable []Difference
 		var content []byte
 		for _, account := range slices.Sorted(maps.Keys(b.differences)) {

@@ -35,7 +35,7 @@ func (m *mover) takeRequest(ctx context.Context) error {
 		return nil
 	case r := <-m.requests:
 		m.changed.add(m.board.differing()...) // the cause of a refusal may have gone
-		if err := inOrder(ctx, m.guard, m.awaitAcknowledged, m.catchUp); err != nil {
+		if err := inOrder(ctx, m.guard, m.awaitAcknowledged, m.catchUp, m.listUnmoved); err != nil {
 			r.done <- errAskAgain
 			return err
 		}
@@ -76,7 +76,7 @@ func (m *mover) step(ctx context.Context, r *request) error {
 	case r.decides():
 		return refusef("no entries are listed, so there is nothing to book or drop")
 	case r.Step == Accept:
-		return m.accept(ctx, r.Code)
+		return m.accept(ctx, r)
 	case r.Step == Finish:
 		return m.finish(ctx, r)
 	case r.Step == Back && m.phase.ballastServes():
@@ -96,11 +96,14 @@ func (m *mover) step(ctx context.Context, r *request) error {
 }
 
 // accept lets the side that serves overwrite the differences that were shown with a code.
-func (m *mover) accept(ctx context.Context, code string) error {
-	seen := m.board.takeShown(code)
+func (m *mover) accept(ctx context.Context, r *request) error {
+	if err := m.checkMoved(r); err != nil {
+		return err
+	}
+	seen := m.board.takeShown(r.Code)
 	if len(seen) == 0 {
 		return refusef("the code %q does not match a recent list of differences. Check the differences again: ballast "+
-			"redis move status", code)
+			"redis move status", r.Code)
 	}
 	if err := m.takeBack(ctx, seen); err != nil {
 		return err
@@ -108,12 +111,15 @@ func (m *mover) accept(ctx context.Context, code string) error {
 	for _, d := range seen {
 		m.accepted[d.Account] = d
 		m.changed.add(d.Account)
+		if d.Kind == Written { // Redis is about to lose the only trace
+			m.board.note("Overwriting account %q: %s.", d.Account, d.Detail)
+		}
 	}
 	if err := m.feed.forget(seen); err != nil {
 		return err
 	}
 	m.board.note("An operator has accepted %s.", render.Count(len(seen), "difference", "differences"))
-	return m.catchUp(ctx)
+	return inOrder(ctx, m.catchUp, m.listUnmovedIfDue)
 }
 
 func (m *mover) checkAgreed(context.Context) error {
@@ -173,7 +179,7 @@ func (m *mover) switchOver(ctx context.Context, r *request) error {
 	}
 	since := m.client.Now().Add(-r.ClaimTime)
 	openDoubts := func(context.Context) error { return m.openDoubts(r, since) }
-	steps := []func(context.Context) error{openDoubts, m.fenceAll, m.drain, m.checkPrimary, m.checkFenced}
+	steps := []func(context.Context) error{openDoubts, m.announceFence, m.fenceAll, m.drain, m.checkPrimary, m.checkFenced}
 	if m.NoFence {
 		awaitQuiet, checkQuiet := m.quietness()
 		steps = []func(context.Context) error{awaitQuiet, openDoubts, m.drain, m.checkPrimary, checkQuiet}
@@ -187,8 +193,9 @@ func (m *mover) switchOver(ctx context.Context, r *request) error {
 		return err
 	}
 	next := m.state
-	next.Serving = servedByBallast
-	if err := m.setState(ctx, next); err != nil {
+	next.Serving, next.Turn = servedByBallast, next.Turn.Ballast()
+	m.servers.notes.Turn = m.turn()
+	if err := errors.Join(m.setState(ctx, next), m.servers.save()); err != nil {
 		return fmt.Errorf("the switch is recorded, but Redis has not taken note. Check which side serves with ballast redis move status: %w", err)
 	}
 	r.stopped = time.Since(started)
@@ -200,10 +207,17 @@ func (m *mover) switchOver(ctx context.Context, r *request) error {
 func (m *mover) announceSwitch(r *request) func(context.Context) error {
 	return func(ctx context.Context) error {
 		return m.setState(ctx, moveState{
-			Serving: servedByNeither, Entry: m.recorded, Sharded: r.sharded,
+			Serving: servedByNeither, Turn: m.stateAtRest().Turn, Entry: m.recorded, Sharded: r.sharded,
 			IDRules: m.IDs.Fingerprint(), IDEvidence: m.IDs.Evidence(), OnlyScripts: r.OnlyScripts,
 		})
 	}
+}
+
+// announceFence lets an operator lift the fence without doubt if Ballast fails before the switch.
+func (m *mover) announceFence(ctx context.Context) error {
+	next := m.stateAtRest()
+	next.Fencing = m.servers.primary.info["master_replid"]
+	return m.setState(ctx, next)
 }
 
 // fenceAll begins with the replicas, so that none can be promoted past the fence.
@@ -245,7 +259,7 @@ func (m *mover) serveFromRedis(ctx context.Context) error {
 		return errTakenOver
 	}
 	m.servers.survey(ctx, m.servers.all)
-	if err := m.liftFence(ctx); err != nil || m.servers.primary.move.Serving != servedByNeither {
+	if err := m.liftFence(ctx); err != nil || m.servers.primary.move.isAtRest() {
 		return err
 	}
 	m.state = m.servers.primary.move
@@ -261,7 +275,7 @@ func (m *mover) goBack(ctx context.Context, r *request) error {
 		}
 		return nil
 	}
-	checkIDs := func(context.Context) error { return m.checkIDsKept(r) }
+	checkIDs := func(context.Context) error { return cmp.Or(m.checkMoved(r), m.checkIDsKept(r)) }
 	if err := inOrder(ctx, m.checkAgreed, checkTerms, checkIDs); err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package redismove
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math"
@@ -144,6 +145,10 @@ func (m *mover) openTail(ctx context.Context) error {
 	if err == nil && m.phase != Settling && start.IDRules != m.IDs.Fingerprint() {
 		start.IDRules = m.IDs.Fingerprint()
 		err = m.mirrorIDsUpTo(ctx, start.Entry)
+	}
+	if err == nil && m.phase == Settling {
+		start.LeftAt = min(cmp.Or(start.LeftAt, start.Entry), start.Entry)
+		err = m.recallFunds(ctx, start)
 	}
 	if err == nil && start != m.state {
 		err = m.setState(ctx, start)

@@ -20,12 +20,19 @@ type tracker struct {
 	conn    redis.Conn
 	timeout time.Duration
 	keys    nameSet
+	// limit is how many keys may wait. Beyond that, the tracker drops them all and sets missed, so a
+	// mover that waits for Ballast does not grow.
+	limit   atomic.Int64
+	missed  atomic.Bool
 	reports atomic.Int64
 	pinging sync.Mutex // one ping at a time
 	pongs   chan struct{}
 	ended   chan struct{}
 	err     error // why it has ended
 }
+
+// spareKeys is how many more keys a tracker keeps than Redis had at the last scan.
+const spareKeys = 10_000
 
 // keepAliveEvery is less than the shortest timeout after which Redis closes idle connections.
 const keepAliveEvery = time.Second / 2
@@ -50,6 +57,7 @@ func track(ctx context.Context, server *redisbook.Server, book *redisbook.Book, 
 		return nil, err
 	}
 	t := &tracker{conn: conn, timeout: timeout, pongs: make(chan struct{}, 1), ended: make(chan struct{})}
+	t.restart(0)
 	go func() {
 		defer close(t.ended)
 		for t.err == nil {
@@ -139,11 +147,32 @@ func (t *tracker) receive(book *redisbook.Book) error {
 	}
 	for _, key := range changed {
 		if place, _ := book.Find(key); place != keys.Nowhere {
-			t.keys.add(key)
+			t.note(key)
 			t.reports.Add(1)
 		}
 	}
 	return err
+}
+
+func (t *tracker) note(key string) {
+	if !t.missed.Load() && int64(t.keys.add(key)) > t.limit.Load() {
+		t.missed.Store(true)
+		t.keys.take()
+	}
+}
+
+// take returns the keys that have changed. If they are not complete, the caller must call restart
+// and then read all keys.
+func (t *tracker) take() (changed []string, complete bool) {
+	changed = t.keys.take()
+	return changed, !t.missed.Load()
+}
+
+// restart forgets the changes so far, before a scan of a Redis with so many keys.
+func (t *tracker) restart(keysInRedis int) {
+	t.limit.Store(int64(keysInRedis + spareKeys))
+	t.keys.take()
+	t.missed.Store(false)
 }
 
 // flush waits until all changes that Redis has made so far are in keys. Redis reports them at the

@@ -2,6 +2,7 @@ package redismove
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -51,5 +52,22 @@ func TestTrackOverRESP3(t *testing.T) {
 	primary.Do(t, "FLUSHALL")
 	if err := tracker.flush(t.Context()); err == nil || !strings.Contains(err.Error(), "emptied") {
 		t.Errorf("after FLUSHALL: %v", err)
+	}
+}
+
+// A mover that waits for Ballast takes no keys from its tracker.
+func TestATrackerKeepsALimitedNumberOfKeys(t *testing.T) {
+	var tracker tracker
+	tracker.restart(10)
+	for i := range 3 * spareKeys {
+		tracker.note(strconv.Itoa(i))
+	}
+	if changed, complete := tracker.take(); len(changed) > 0 || complete {
+		t.Errorf("%d keys are kept; complete: %t", len(changed), complete)
+	}
+	tracker.restart(10)
+	tracker.note("a")
+	if changed, complete := tracker.take(); len(changed) != 1 || !complete {
+		t.Errorf("after a restart: %q; complete: %t", changed, complete)
 	}
 }

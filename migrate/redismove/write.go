@@ -157,8 +157,7 @@ func (m *mover) setState(ctx context.Context, next moveState) error {
 }
 
 // commit runs a script and stores the next state, unless the state has changed since the mover read
-// it. It lifts the fence, writes and raises the fence again in one transaction, so that no other
-// client gets in between. A script writes, because Redis would refuse to queue a plain write.
+// it. A script writes, because a Redis with the fence would refuse to queue a plain write.
 func (m *mover) commit(ctx context.Context, s *script, next moveState) (done outcome, err error) {
 	if err := m.connect(ctx); err != nil {
 		return done, err
@@ -182,6 +181,9 @@ func (m *mover) commit(ctx context.Context, s *script, next moveState) (done out
 		s.State = append(s.State, fmt.Sprint(field)) // ScanStruct reads true and false
 	}
 	reply, err := m.runBehindFence(ctx, s)
+	if err != nil && strings.Contains(err.Error(), "OOM ") {
+		return done, fmt.Errorf("the memory of Redis is full. Raise its limit with CONFIG SET maxmemory, and try again: %w", err)
+	}
 	if err != nil {
 		return done, fmt.Errorf("write to Redis: %w", err)
 	}
@@ -196,22 +198,11 @@ func (m *mover) runBehindFence(ctx context.Context, s *script) ([]any, error) {
 		return nil, err
 	}
 	// After an operator has gone back, the fence may have been lifted since the last survey.
-	primary, at := m.servers.primary, 0
-	setFence := func(int) error { return nil }
-	if m.servers.isFenced(primary) && !m.state.Left {
-		setFence, at = func(value int) error { return m.conn.Send("CONFIG", "SET", fenceSetting, value) }, 1
+	fence := 0
+	if primary := m.servers.primary; m.servers.isFenced(primary) && !m.hasLeft(m.state) {
+		fence = primary.minReplicas()
 	}
-	if err := errors.Join(m.conn.Send("MULTI"), setFence(0), m.conn.Send("EVAL", args...), setFence(primary.minReplicas())); err != nil {
-		return nil, err
-	}
-	replies, err := redis.Values(redis.DoContext(m.conn, ctx, "EXEC"))
-	if errors.Is(err, redis.ErrNil) {
-		return nil, errStateChanged
-	}
-	if err := errors.Join(err, firstError(replies)); err != nil {
-		return nil, err
-	}
-	return redis.Values(replies[at], nil)
+	return redis.Values(evalPastFence(ctx, m.conn, fence, args))
 }
 
 // commitKeyByKey is for a sharded database, which has no fence. If the mover is interrupted, Redis

@@ -63,7 +63,7 @@ func (d dryRuns) moveRedis() {
 	d.command = "ballast redis move run --keys 'b:{account}' --ledger usd --connect redis://" + d.primary.Address
 	d.follow()
 	d.compareStep("redis move switch", 1, "--accept other-keys")
-	d.compareStep("redis move switch --accept other-keys", 0, "warning")
+	d.compareStep("redis move switch --accept other-keys,ids", 0, "warning")
 	d.says("hold create gus 1.00", 0)
 	d.compareStep("redis move back", 1, "--accept terms")
 	d.compareStep("redis move back --accept terms", 0, "gus")

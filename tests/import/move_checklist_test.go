@@ -38,10 +38,10 @@ return redis.call('INCRBY', KEYS[1], ARGV[1])`
 	m.follow("--ids 'paid:*,bonus:*'")
 	m.says("redis move switch", 1, "script "+scripts.Hash(inHash)[:8]+" keeps no id as hash fields", "--accept ids")
 	m.follow("--ids 'paid:*,transfers:*'")
-	m.says("redis move switch", 1, `look like the ids of script `+scripts.Hash(twin)[:8]+`, such as ["bonus:1"]`, "--accept ids")
+	m.says("redis move switch", 1, `other keys such as "bonus:1", "session:1"`, "--accept ids")
+	m.command += " --exclude 'session:*'"
 	m.follow("--ids 'paid:*,bonus:*,transfers:*'")
-	m.says("redis move switch --dry-run", 0, "ids ok the pattern 'transfers:*' has 1 id as hash fields, like those of script",
-		`writers warning Redis has other keys such as "session:1"`)
+	m.says("redis move switch --dry-run", 0, "ids ok the pattern 'transfers:*' has 1 id as hash fields, like those of script")
 	m.doubtsAre("switch --claim-time 0")
 
 	m.says("credit alice 1.00 --id transfers:alice:tr_2", 0)
@@ -65,7 +65,7 @@ func TestMoveTakesNoExcludedCounterForAnID(t *testing.T) {
 	m.command = "ballast redis move run --keys 'b:{account}' --exclude 'b:paid:*' --ledger usd --no-fence --scripts scripts.toml " +
 		"--connect redis://" + m.primary.Address
 	m.follow("--ids 'paid:*,b:paid:*'")
-	m.says("redis move switch --dry-run", 1, `such as ["rl:alice"]`, "--exclude")
+	m.says("redis move switch --dry-run", 1, `such as "rl:alice"`, "--exclude")
 	for _, ids := range []string{"--ids 'paid:*,b:paid:*'", ""} {
 		m.follow(ids, "--exclude 'rl:*'")
 		out := m.says("redis move switch --dry-run", 0, "keeps 2 ids")
@@ -133,7 +133,7 @@ func moveWithWarnings(m *move) {
 	m.primary.Do(m.t, "SELECT 2", "MSET b:wim x session 1")
 	m.says("redis move switch --dry-run", 1, "balances blocks 1 account differs", "writers blocks the switch makes Redis refuse",
 		"clients warning")
-	m.says("redis move switch --dry-run --accept other-keys", 1, "writers accepted the switch makes Redis refuse")
+	m.says("redis move switch --dry-run --accept other-keys,ids", 1, "writers accepted the switch makes Redis refuse")
 }
 
 // shards returns an address in front of the primary that refuses scripts with several keys, as a

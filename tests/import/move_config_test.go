@@ -29,7 +29,7 @@ func moveWithPassword(m *move) {
 	m.check(os.WriteFile(configFile(m.primary), []byte(config), 0o600))
 	m.primary.Restart(m.t)
 	m.follow("--password first")
-	for _, step := range []string{"switch", "back", "switch", "finish"} {
+	for _, step := range []string{"switch", "back", "finish"} {
 		if out := m.says("redis move "+step, 0); strings.Contains(out, "redis.conf") || m.config(m.primary) != config {
 			m.t.Fatalf("after %s, the file has\n%s\n%s", step, m.config(m.primary), out)
 		}
@@ -56,6 +56,7 @@ func moveWithSentinel(m *move) {
 	sentinel.Kill()
 	m.says("redis move finish", 0, old.Address+" may have rewritten", m.primary.Address+" may have rewritten", `"user default"`)
 	m.moverFinishes()
+	m.says(m.unfencing("sentinel"), 0)
 	if m.hasSavedFence(old) {
 		m.t.Errorf("the replica's file has\n%s", m.config(old))
 	}
@@ -87,6 +88,7 @@ func moveWithInheritedFence(m *move) {
 	m.check(os.RemoveAll(filepath.Join(m.dir, "redis-move")))
 	m.follow()
 	m.says("redis move finish", 0, m.primary.Address+" may have rewritten", `"user default"`)
+	m.says(m.unfencing("inherited"), 0)
 	m.primary.Restart(m.t)
 	m.answers("SET session 1", "OK")
 }
@@ -97,5 +99,5 @@ func moveWithResetStatistics(m *move) {
 	m.says("redis move switch", 0, "go:")
 	m.primary.Do(m.t, "MULTI", "CONFIG REWRITE", "CONFIG RESETSTAT", "EXEC")
 	line := fmt.Sprintf(`redis.conf has the line "min-replicas-to-write %s"`, m.settings(m.primary)["min-replicas-to-write"])
-	m.says("redis move finish", 0, "cannot tell whether "+m.primary.Address, line)
+	m.says("redis move back", 0, "cannot tell whether "+m.primary.Address, line)
 }

@@ -48,6 +48,16 @@ func (m *move) moverFinishes() {
 	m.check(os.Truncate(filepath.Join(m.dir, "log"), 0))
 }
 
+// unfencing returns the arguments that lift the fence after a move.
+func (m *move) unfencing(ledger string) string {
+	return "redis move unfence --connect redis://" + m.primary.Address + " --ledger " + ledger
+}
+
+func (m *move) awaitReplica() {
+	m.t.Helper()
+	m.until("the replica", func() bool { return strings.Contains(m.ask(m.primary, "INFO"), "state=online") })
+}
+
 func moveFinished(m *move) {
 	m.primary.Do(m.t, "SET b:fin 2000", "CONFIG SET min-replicas-to-write 1")
 	m.until("a replica in time", func() bool { return m.ask(m.primary, "SET session 1") == "OK" })
@@ -58,18 +68,25 @@ func moveFinished(m *move) {
 		before = append(before, m.settings(server))
 	}
 	m.follow()
-	m.says("redis move switch --accept other-keys", 0, "go:")
+	m.says("redis move switch --accept other-keys,ids", 0, "go:")
 	m.primary.Do(m.t, "CONFIG SET min-replicas-max-lag 0", "SET b:fin 1", "CONFIG SET min-replicas-max-lag 10") // past the fence
 	m.says("redis move finish", 1, "fin written", "1 account differs")
 	m.says("redis move accept "+m.code(), 0)
-	m.says("redis move finish --dry-run", 0, "old keys in Redis are writable")
-	m.answers("SET session 2", "NOREPLICAS")
-	m.says("redis move finish", 0, "finished: Ballast serves.", "old keys in Redis are writable")
+	m.says(m.unfencing("finished"), 1, "is under way")
+	m.says("redis move finish", 0, "finished: Ballast serves. Redis refuses writes")
 	m.moverFinishes()
 	m.answers("EXISTS ballast-move:finished", "0")
+	m.primary.Restart(m.t)
+	m.answers("INCRBY b:fin 1", "NOREPLICAS")
+	m.awaitReplica()
+	if !m.hasSavedFence(m.replicas[0]) {
+		m.t.Error("a restart would lift the replica's fence")
+	}
+	m.check(os.RemoveAll(filepath.Join(m.dir, "redis-move")))
+	m.says(m.unfencing("finished"), 0, "unfenced:")
 	m.startMover() // as a supervisor would
 	m.moverFinishes()
-	m.answers("SET session 2", "OK")
+	m.until("a replica in time", func() bool { return m.ask(m.primary, "SET session 2") == "OK" })
 	m.says("debit fin 1.00", 0)
 	for i, server := range servers {
 		server.Restart(m.t)
@@ -131,7 +148,7 @@ func (m *move) restartsWithoutFence(account string) {
 	m.says("redis move status --wait", 5, account+" written 19.00 20.00")
 	m.answers("DECRBY b:"+account+" 100", "NOREPLICAS")
 	m.says("redis move accept "+m.code(), 0)
-	m.says("redis move finish", 0, "finished:")
+	m.says("redis move finish", 0, "finished:", "may lift the fence", `Add the line "min-replicas-to-write`)
 	if file, err := os.ReadFile(filepath.Join(m.primary.Dir, "redis.conf")); err != nil || len(file) > 0 {
 		m.t.Errorf("the configuration file was empty, and has %q: %v", file, err)
 	}
@@ -197,7 +214,7 @@ func moveWithSwappedDatabase(m *move) {
 	m.primary.Do(m.t, "MULTI", "COPY ballast-move:swapped ballast-move:swapped DB 1", "SELECT 1", "SET b:sue 500", "EXEC")
 	m.agrees() // tracking reports that key too, as it does not tell databases apart
 	m.primary.Do(m.t, "MULTI", "COPY ballast-move:swapped ballast-move:swapped DB 1 REPLACE", "SWAPDB 0 1", "EXEC")
-	m.says("redis move switch --accept other-keys", 0, "go:")
+	m.says("redis move switch --accept other-keys,ids", 0, "go:")
 	m.has("sue", 500)
 }
 

@@ -207,6 +207,7 @@ func moveWithEmptyReplicaPromotedAfterSwitch(m *move) {
 	m.says("redis move status --wait", 5, "fen written")
 	m.says("redis move accept "+m.code(), 0)
 	m.says("redis move finish", 0, "finished: Ballast serves.")
+	m.says(m.unfencing("fenced"), 0)
 	m.answers("SET session 1", "OK")
 	m.has("fen", 2000)
 }
@@ -239,6 +240,7 @@ func moveWithOnlyAnEmptyReplicaLeft(m *move) {
 	m.startMover("--connect redis://"+m.primary.Address, "--accept source")
 	m.says("redis move accept "+m.code(), 0)
 	m.says("redis move finish", 0, "finished: Ballast serves.")
+	m.says(m.unfencing("orphaned"), 0)
 	m.answers("SET session 1", "OK")
 	m.has("olivia", 2000)
 }

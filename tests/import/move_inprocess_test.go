@@ -129,3 +129,20 @@ func TestMoveMissesItsIDs(t *testing.T) {
 	m.takes(redismove.Back, "without --scripts and --ids")
 	m.takes(redismove.Back, "", "ids")
 }
+
+// One script changes more keys than the mover's trackers keep, so the mover must read all keys again.
+func TestMoveMissesNothingInABurst(t *testing.T) {
+	t.Parallel()
+	const burst = "for i = 1, 12000 do redis.call('MSET', 'credit:c' .. i, i, 'paid:' .. i, 1) end"
+	m := newInnerMove(t)
+	m.primary.Do(t, "SADD charged old", "SET paid:old 1")
+	m.run("charged", "paid:*")
+	m.takes(redismove.Wait, "")
+	_, err := m.dial(m.primary.Address).Do("EVAL", burst, 0)
+	m.check(err)
+	if answer := m.takes(redismove.Switch, ""); answer.IDs != 12002 || answer.Balances != 12001 {
+		t.Error(answer.Status)
+	}
+	m.has("c12000", 12000)
+	m.knows("paid:1", "paid:12000")
+}

@@ -2,13 +2,9 @@ package importtest
 
 import (
 	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"syscall"
-	"testing"
 	"time"
 
 	"github.com/ballastdb/ballast/client"
@@ -57,7 +53,7 @@ func moveLeftWithListedEntries(m *move) {
 	m.says("redis move status --wait", 0, "Redis is current up to entry")
 	m.killMover()
 	for _, change := range []string{
-		"debit lou 19.00 --id left:1", "credit lou 0.10 --id left:2",
+		"debit lou 4.00 --id left:1", "credit lou 0.10 --id left:2",
 		"debit lil 0.01 --id plain-1", "debit lil 0.02 --id plain-2", "hold capture job 1.00 --id left:3",
 		"account create lee --ledger unbooked", "transfer lil lee 0.04 --id left:4", "credit lil 0.08 --id settled:left:0",
 	} {
@@ -75,7 +71,7 @@ func moveLeftWithListedEntries(m *move) {
 	m.startMover("--ids 'left:*'")
 	entries := m.listed(map[string]string{"plain-1": "no_id", "plain-2": "no_id", "left:3": "other", "settled:left:0": "other"})
 	m.says("debit lil 1.00", 1, "on standby")
-	m.answers("MGET b:lil b:lou b:lee left:1", "[1995 -1390 4 1]")
+	m.answers("MGET b:lil b:lou b:lee left:1", "[1995 110 4 1]")
 	for _, step := range []string{"switch", "finish"} {
 		m.says("redis move "+step, 1, "has not settled")
 	}
@@ -84,12 +80,12 @@ func moveLeftWithListedEntries(m *move) {
 	m.startMover("--ids 'left:*'")
 	m.says("redis move back --book all --drop "+entries["plain-1"], 0, "the mover has settled")
 	m.agrees()
-	m.answers("MGET b:lil b:lou b:lee left:3", "[1901 -1390 4 1]")
-	m.has("lou", -1390)
+	m.answers("MGET b:lil b:lou b:lee left:3", "[1901 110 4 1]")
+	m.has("lou", 110)
 	m.says("redis move switch --claim-time 1ms", 0, "go:")
 	m.says("credit lou 1.00", 0)
 	m.agrees()
-	m.answers("GET b:lou", "-1290")
+	m.answers("GET b:lou", "210")
 }
 
 // A worker has charged a card, and reports that only when the ledger is on standby. An expiry is no
@@ -224,42 +220,79 @@ func moveWithTwoMovers(m *move) {
 	m.answers("DECRBY b:rita 100", "NOREPLICAS")
 }
 
-// followingProgram pays with the guide's lines until the file "end" exists.
-const followingProgram = `
-import os, sys
-old, ballast = (Redis(*address.split(":")) for address in sys.argv[1:3])
-paid = 0
-while not os.path.exists("end"):
-    call = (sys.argv[3], 2, "balance:alice", f"paid:{paid}", 1)
-    follow(old, lambda: old.eval(*call), lambda: ballast.eval(*call))
-    paid += 1
-print(paid)
-`
-
-func TestAProgramFollowsWithTheGuidesLines(t *testing.T) {
-	t.Parallel()
-	const python = "/usr/bin/python3" // where Debian's packages go
-	if out, err := exec.CommandContext(t.Context(), python, "-c", "import redis").CombinedOutput(); err != nil {
-		t.Skipf("redis-py is not installed (Debian: python3-redis): %v %s", err, out)
-	}
-	m, _ := startWithDraft(t, "balance:{account}")
-	m.primary.Do(t, "MSET balance:alice 0 paid:old 1")
-	m.command = "ballast redis move run --keys 'balance:{account}' --ledger usd --ids 'paid:*' --connect redis://" + m.primary.Address
+// Redis comes back with the record of a way back that was settled before the last switch.
+func moveWithOldRecordOfLeaving(m *move) {
+	m.primary.Do(m.t, "SET b:rene 2000")
 	m.follow()
-	lines := m.guide(regexp.MustCompile("(?s)```python\n(.*?)```"))
-	program := exec.CommandContext(t.Context(), python, "-c", lines+followingProgram, m.primary.Address, m.door, paymentScript)
-	var out strings.Builder
-	program.Dir, program.Stdout, program.Stderr = m.dir, &out, &out
-	m.check(program.Start())
-	for _, step := range []string{"switch --claim-time 0", "back", "switch --claim-time 0", "status"} {
-		before := m.ask(m.primary, "DBSIZE")
-		m.until("a payment", func() bool { return m.ask(m.primary, "DBSIZE") != before })
-		m.says("redis move "+step, 0)
+	m.says("redis move switch", 0, "go:")
+	m.killMover()
+	m.says("debit rene 1.00 --id relapse-1", 0)
+	m.says(m.leaving("relapse"), 0, "back:")
+	m.startMover()
+	m.listed(map[string]string{"relapse-1": "no_id"})
+	m.primary.Do(m.t, "SAVE")
+	m.says("redis move back --book all", 0)
+	m.says("redis move switch", 0, "go:")
+	m.killMover()
+	m.primary.Restart(m.t)
+	m.programsUse("relapse", "ballast")
+	m.says(m.leaving("relapse"), 1, "old data", "--accept copy")
+	m.startMover()
+	m.says("redis move status --wait", 5, "rene written", "Ballast serves")
+	m.answers("DECRBY b:rene 1", "NOREPLICAS")
+	m.answers("EXISTS ballast-move:relapse:unbooked", "0")
+	m.says("debit rene 1.00", 0)
+}
+
+// Only an operator can make a Redis serve that has forgotten the switch.
+func moveLeftToStaleRedis(m *move) {
+	m.primary.Do(m.t, "SET b:fritz 2000")
+	m.follow()
+	m.primary.Do(m.t, "SAVE")
+	m.says("redis move switch", 0, "go:")
+	m.killMover()
+	m.primary.Restart(m.t)
+	m.says(m.leaving("forced"), 1, "old data")
+	m.says(m.leaving("forced")+" --dir elsewhere", 0, "give --accept copy")
+	m.programsUse("forced", "ballast")
+	m.says(m.leaving("forced")+" --dir elsewhere --accept copy", 0, "back:")
+	m.programsUse("forced", "redis")
+	m.follow()
+	m.says("debit fritz 1.00", 1, "on standby")
+	m.says("redis move switch", 0, "go:")
+	m.programsUse("forced", "ballast")
+}
+
+// Redis lacks una's payment, and vic spends his money there. Only wil's debit cannot have been
+// refused. Redis gets una's payment before the mover settles.
+func moveLeftWithRefusedDebits(m *move) {
+	const ids = "--ids 'unpaid:*'"
+	m.primary.Do(m.t, "MSET b:u-una 100 b:u-vic 3000 b:u-wil 3000 unpaid:0 1")
+	m.follow(ids)
+	m.says("redis move switch --claim-time 1ms", 0, "go:")
+	m.killMover()
+	m.says("credit u-una 50.00 --id unpaid:1", 0)
+	for _, name := range []string{"una", "vic", "wil"} {
+		m.says("debit u-"+name+" 30.00 --id unpaid:"+name, 0)
 	}
-	m.check(os.WriteFile(filepath.Join(m.dir, "end"), nil, 0o600))
-	if err := program.Wait(); err != nil {
-		t.Fatalf("%v\n%s", err, &out)
-	}
+	m.says(m.leaving("unpaid"), 0, "back:")
+	m.primary.Do(m.t, "DECRBY b:u-vic 1", "SET unpaid:1 1", "INCRBY b:u-una 5000")
+	m.startMover(ids)
+	entries := m.listed(map[string]string{"unpaid:una": "funds", "unpaid:vic": "funds"})
+	m.says("redis move back --book all --drop "+entries["unpaid:una"], 0)
+	m.answers("MGET b:u-una b:u-vic b:u-wil", "[5100 -1 0]")
+}
+
+func moveLeftWithFullRedis(m *move) {
+	m.primary.Do(m.t, "SET b:fulco 2000")
+	m.follow()
+	m.says("redis move switch", 0, "go:")
 	m.agrees()
-	m.answers("GET balance:alice", strings.TrimSpace(out.String()))
+	m.killMover()
+	m.primary.Do(m.t, "CONFIG SET maxmemory 1")
+	m.says(m.leaving("full"), 1, "CONFIG SET maxmemory")
+	m.primary.Do(m.t, "CONFIG SET maxmemory 0")
+	m.answers("DECRBY b:fulco 1", "NOREPLICAS")
+	m.says(m.leaving("full"), 0, "back:")
+	m.answers("DECRBY b:fulco 1", "1999")
 }

@@ -173,7 +173,9 @@ func TestWithoutTheFenceARepeatAfterTheListingIsNotBooked(t *testing.T) {
 	m.startMover()
 	m.listed(map[string]string{"op:early": "claimed", "op:late": "expired"})
 	m.primary.Do(t, "SET op:late 1 EX 3600", "INCRBY b:alice 200")
-	m.says("redis move back --book all", 0)
+	m.says("redis move back --book all", 0, "has left out the entries whose ids Redis has")
+	m.answers("GET b:alice", "5200")
+	m.says("redis move back --book "+m.listed(map[string]string{"op:early": "claimed"})["op:early"], 0)
 	m.answers("GET b:alice", "5300")
 }
 

@@ -2,7 +2,6 @@ package importtest
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"os/exec"
@@ -70,6 +69,10 @@ func TestLeaveBallast(t *testing.T) {
 		restart()
 		o.checkSettled()
 	})
+	t.Run("Redis fails", func(t *testing.T) {
+		slow.Test(t)
+		moveWithFailingRedis(t)
+	})
 }
 
 const (
@@ -78,13 +81,13 @@ const (
 	outageOpening  = 1_000_000
 )
 
-// outage is a shop whose callers follow the mover's key, and repeat each call until it is answered.
+// outage is a shop whose callers follow the highest turn, and repeat each call until it is answered.
 type outage struct {
 	*shop
 	sentinel *redistest.Server
 	first    string // the address of the first primary
 	stop     func()
-	// The callers queue their changes while shadowing, and read the mover's key once following.
+	// The callers queue their changes while shadowing, and ask for the turn once following.
 	shadowLines          string
 	shadowing, following atomic.Bool
 	failed               atomic.Int64 // tries
@@ -193,6 +196,18 @@ func (o *outage) call(ctx context.Context, caller int, ending *atomic.Bool) {
 type shopCaller struct {
 	*outage
 	conns map[string]redis.Conn
+	turn  int64 // the highest that it has heard
+}
+
+// hear asks one side for the turn. A side that does not answer says nothing.
+func (c *shopCaller) hear(ctx context.Context, address, command string, args ...any) {
+	conn, err := c.at(ctx, address)
+	if err != nil {
+		return
+	}
+	if turn, err := redis.Int64(conn.Do(command, args...)); err == nil {
+		c.turn = max(c.turn, turn)
+	}
 }
 
 func (c *shopCaller) close() {
@@ -226,13 +241,15 @@ func (c *shopCaller) send(ctx context.Context, d delivery) (side string, _ error
 		return "redis", c.withShadow(d, conn)
 	}
 	if err == nil && c.following.Load() {
-		side, err = redis.String(conn.Do("HGET", "ballast-move:usd:state", "serving"))
+		c.hear(ctx, net.JoinHostPort(primary[0], primary[1]), "HGET", "ballast-move:usd:state", "turn")
+		c.hear(ctx, c.door, "BALLAST.TURN", "usd")
 	}
-	if err == nil && side == "ballast" {
+	if err == nil && c.turn%2 == 1 {
+		side = "ballast"
 		conn, err = c.at(ctx, c.door)
 	}
-	if err != nil || side == "stopped" {
-		return "", errors.Join(err, errors.New("no side answers"))
+	if err != nil {
+		return "", err
 	}
 	_, err = d.to(conn)
 	return side, err

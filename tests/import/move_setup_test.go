@@ -178,7 +178,7 @@ func (m *move) says(args string, code int, parts ...string) string {
 func (m *move) code() string {
 	m.t.Helper()
 	var answer struct{ Code string }
-	m.check(json.Unmarshal([]byte(m.says("redis move status --wait -o json", 5)), &answer))
+	m.check(json.Unmarshal([]byte(m.says("redis move status --wait -o json 2>/dev/null", 5)), &answer))
 	return answer.Code
 }
 

@@ -162,7 +162,7 @@ func moveWithoutUserOnReplica(m *move) {
 	m.primary.Do(m.t, "MSET b:ulf 2000 session:1 x", "ACL SETUSER mover on >sesame ~* &* +@all")
 	m.follow()
 	m.says("redis move switch", 1, "--no-fence", "redis-move.md#a-redis-with-other-data")
-	m.follow("--no-fence --connect redis://mover:sesame@" + m.primary.Address)
+	m.follow("--no-fence --exclude session:1 --connect redis://mover:sesame@" + m.primary.Address)
 	m.until("the warning", func() bool {
 		return strings.Contains(m.says("redis move switch --dry-run", 0), "Create the mover's user on every server")
 	})

@@ -25,12 +25,13 @@ var (
 	moveRate     = flag.Int("move-rate", 200, "its changes a second")
 	moveStop     = flag.Duration("move-stop", 0, "for how long its writes may stop; 0: any time")
 
-	consoleBlock = regexp.MustCompile("(?ms)^```console\n(.*?)^```")
-	moveFigures  = regexp.MustCompile(`[\d.]+ (balances|ids|s\b|members?)|entry \d+`)
-	shownCode    = regexp.MustCompile(`accept [0-9a-f]{8}`)
-	refusedList  = regexp.MustCompile(`(?m)^\d+ payments? \w+ refused on standby: .*\n(  .*\n)*`)
-	debtWarning  = regexp.MustCompile(`warning: 1 balance is below 0 .*\n`)
-	varying      = regexp.MustCompile(`accept [0-9a-f]{8}|\d+ balances|[\d.]+ s\b`)
+	consoleBlock   = regexp.MustCompile("(?ms)^```console\n(.*?)^```")
+	moveFigures    = regexp.MustCompile(`[\d.]+ (balances|ids|s\b|members?)|entry \d+`)
+	shownCode      = regexp.MustCompile(`accept [0-9a-f]{8}`)
+	refusedList    = regexp.MustCompile(`(?m)^\d+ payments? \w+ refused on standby: .*\n(  .*\n)*`)
+	rewriteWarning = regexp.MustCompile(`warning: \S+ may have rewritten .*\n`)
+	debtWarning    = regexp.MustCompile(`warning: 1 balance is below 0 .*\n`)
+	varying        = regexp.MustCompile(`accept [0-9a-f]{8}|\d+ balances|[\d.]+ s\b`)
 )
 
 // The test types the reference while programs change the balances. It kills the mover
@@ -72,7 +73,7 @@ func TestMoveThereBackAndThere(t *testing.T) {
 	if handovers != 3 {
 		t.Errorf("the guide has %d handovers", handovers)
 	}
-	w.stop() // Redis would take their changes again
+	w.stop()
 	m.agrees()
 	m.says("redis move finish", 0, "finished: Ballast serves.")
 	m.has("alice", 2000)
@@ -96,6 +97,7 @@ func TestMoveAsUsual(t *testing.T) {
 			continue
 		}
 		got, exit := m.typed(line)
+		got = rewriteWarning.ReplaceAllString(got, "") // it names this test's servers
 		if exit != 0 || moveFigures.ReplaceAllString(got, "") != moveFigures.ReplaceAllString(want, "") {
 			t.Fatalf("$ %s\n%sexit %d, and the guide shows\n%s", line, got, exit, want)
 		}

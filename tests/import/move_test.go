@@ -73,6 +73,12 @@ func TestMove(t *testing.T) {
 		"older":     {0, moveBegunWithoutState},
 		"rival":     {0, moveWithTwoMovers},
 		"field":     {0, moveBackToExpiringField},
+		"unmoved":   {0, moveWithPaymentInStaleRedis},
+		"relapse":   {0, moveWithOldRecordOfLeaving},
+		"forced":    {0, moveLeftToStaleRedis},
+		"unpaid":    {0, moveLeftWithRefusedDebits},
+		"full":      {0, moveLeftWithFullRedis},
+		"untaken":   {0, moveWithIDsLeftBehind},
 	} {
 		t.Run(ledger, func(t *testing.T) {
 			t.Parallel()
@@ -126,7 +132,8 @@ func moveAfterRehearsal(m *move) {
 	m.primary.Do(m.t, "SET b:ann 1250", "DEL b:@x")
 	m.says("redis move switch", 1, `other keys such as "session:1"`)
 	m.answers("DECRBY b:ann 50", "1200")
-	m.says("redis move switch --accept other-keys", 0, "go:")
+	m.says("redis move switch --accept other-keys", 1, "credited twice", "--accept ids")
+	m.says("redis move switch --accept other-keys,ids", 0, "go:")
 	m.has("ann", 1200)
 	m.says("redis move rehearse", 1, "only while Redis serves")
 }
@@ -289,7 +296,7 @@ func moveEveryFormBack(m *move) {
 	m.primary.Do(m.t, "HINCRBY all one 4", "HDEL all two", "HINCRBY u:field quota 1")
 	m.says("redis move accept "+m.code(), 0, "0 differences")
 	m.says("redis move switch", 1, `the other fields of "u:field"`)
-	m.says("redis move switch --accept other-keys", 0, "go:")
+	m.says("redis move switch --accept other-keys,ids", 0, "go:")
 	m.says(`account create 'a,"b' --ledger forms`, 0)
 	for account, units := range map[string]int64{"minor": 5, "major": 1, "whole": 100, "field": 1, "one": 1, `a,"b`: 9} {
 		_, err := m.client.Credit(m.t.Context(), account, units)
@@ -324,7 +331,7 @@ func moveWithoutFence(m *move) {
 	m.says("redis move back", 0, "back:")
 	m.answers("GET hal", "19.00")
 	m.says("redis move switch", 0, "go:")
-	m.says("redis move finish", 0, "finished: Ballast serves.")
+	m.says("redis move finish", 0, "finished: Ballast serves.", "Redis has no fence")
 	m.answers("DBSIZE", "2")
 	m.answers("HGET ballast-move:hosted:state serving", "ballast")
 }

@@ -61,8 +61,8 @@ explicit_package_bases = true
 ignore_missing_imports = true
 [mypy-openai.*]
 follow_imports = skip
-# redis-py's Sentinel has no types.
-[mypy-docs_guides_redis_md.*]
+# redis-py's Sentinel and execute_command have no types.
+[mypy-docs_guides_redis_md.*,docs_guides_redis_move_md.*]
 disallow_untyped_calls = false
 `
 

@@ -22,7 +22,7 @@ import (
 func newMoveCommand(a *cli.App) *cobra.Command {
 	return cli.Noun("move", "Move balances from a running Redis to Ballast, or back",
 		newRunCommand(a), newStatusCommand(a), newRehearseCommand(a), newAcceptCommand(a), newSwitchCommand(a), newBackCommand(a),
-		newFinishCommand(a))
+		newFinishCommand(a), newUnfenceCommand(a))
 }
 
 func addDirFlag(cmd *cobra.Command, dir *string) {
@@ -161,7 +161,11 @@ func newAcceptCommand(a *cli.App) *cobra.Command {
 		Example: "  ballast redis move accept 5d41402a",
 		Args:    cli.Args("CODE"),
 	}
-	return asking(a, cmd, func(args []string) redismove.Request { return redismove.Request{Step: redismove.Accept, Code: args[0]} })
+	var accepted []string
+	addAcceptFlag(cmd, &accepted, redismove.AcceptRisks)
+	return asking(a, cmd, func(args []string) redismove.Request {
+		return redismove.Request{Step: redismove.Accept, Code: args[0], Accept: accepted}
+	})
 }
 
 func newSwitchCommand(a *cli.App) *cobra.Command {
@@ -178,9 +182,9 @@ func newSwitchCommand(a *cli.App) *cobra.Command {
 func newFinishCommand(a *cli.App) *cobra.Command {
 	return handingOver(a, &redismove.Request{Step: redismove.Finish}, redismove.FinishRisks, &cobra.Command{
 		Use:   "finish",
-		Short: "End the move, and lift the fence for good",
-		Long: "End the move, whichever side serves. Redis gets its setting back, and the mover exits. If Ballast serves, the old\n" +
-			"keys become writable, and there is no way back. If Redis serves, the ledger stays on standby.",
+		Short: "End the move",
+		Long: "End the move, whichever side serves. The mover exits. If Ballast serves, Redis keeps the fence, and there is no\n" +
+			"way back. If Redis serves, the ledger stays on standby.",
 		Example: "  ballast redis move finish --dry-run\n  ballast redis move finish",
 	})
 }
@@ -228,7 +232,10 @@ func showAnswer(a *cli.App, dir string, r redismove.Request, answer *redismove.A
 	if len(answer.UnbookedEntries) > 0 {
 		a.Note("%s", unbookedAdvice)
 	}
-	if answer.Code != "" {
+	if slices.ContainsFunc(answer.Differences, func(d redismove.Difference) bool { return d.Kind == redismove.Written }) {
+		a.Note("Redis may have taken money that Ballast lacks. First book each such change in Ballast, under its own id.")
+	}
+	if answer.Code != "" && answer.OnlyInRedis == 0 {
 		a.Note("To keep the balances of the side that serves: ballast redis move accept %s", answer.Code)
 	}
 	if showsChecks { // they include the warnings
@@ -273,6 +280,8 @@ func headline(r redismove.Request, answer *redismove.Answer) string {
 			render.Count(len(answer.Cautions), "warning", "warnings"))
 	case r.DryRun:
 		return answer.Serving() + ". Nothing is in the way."
+	case r.Step == redismove.Finish && answer.Fenced:
+		return fmt.Sprintf("%s: %s. Redis refuses writes until you run ballast redis move unfence.", word, answer.Serving())
 	case r.Step == redismove.Finish:
 		return fmt.Sprintf("%s: %s.", word, answer.Serving())
 	case len(r.Book)+len(r.Drop) > 0:
@@ -297,7 +306,7 @@ func outcomeOf(r redismove.Request, answer *redismove.Answer) error {
 		return cli.CodeError{Code: cli.ExitUnavailable}
 	case answer.Error != "":
 		return errors.New(answer.Error)
-	case onlyShows && answer.Differ+answer.Unbooked > 0:
+	case onlyShows && answer.Differ+answer.Unbooked+answer.OnlyInRedis > 0:
 		return cli.CodeError{Code: cli.ExitDiffers}
 	}
 	return nil

@@ -37,6 +37,10 @@ func listsOf(r redismove.Request, answer *redismove.Answer) []idList {
 		advice: "Skip a payment that Redis has credited, or that was sent again under another id, such as a generated one. " +
 			"For the others, complete the command with the account, amount and reference from your records. Repeat a transaction as a whole.",
 	}, {
+		ids: answer.OnlyInRedisIDs, file: "only-in-redis.csv", one: "id is only in Redis", many: "ids are only in Redis",
+		advice: "Redis has taken such a change after the switch. Book it in Ballast with the account and amount from your records, " +
+			"and use debit instead of credit for a debit.",
+	}, {
 		ids: answer.EarlierDoubts, file: "earlier.csv", one: "id is left from an earlier switch", many: "ids are left from earlier switches",
 		onlyCounts: true, advice: "If you have checked that list, there is nothing to do.",
 	}}
