@@ -95,8 +95,8 @@ func newImportRedisCommand(a *cli.App) *cobra.Command {
 	flags.StringVar(&report, "report", "", "write a report to this `file`, JSON")
 	flags.Uint32Var(&options.Attempt, "attempt", 1, "raise it to try refused balances again on purpose")
 	flags.Float64Var(&options.Rate, "rate", 0, "at most this many `accounts` a second (default: no limit)")
-	cli.MarkRare(flags, "docs/reference/redis-move.md", "accept", "attempt", "database", "exclude", "ids", "keys", "major-units", "minor-units",
-		"unit", "one-node", "rate", "report", "round", "scripts", "skip-bad", "debt-limit")
+	cli.MarkRare(flags, "docs/reference/redis-move.md", "accept", "attempt", "database", "exclude", "ids", "keys", "major-units",
+		"minor-units", "unit", "one-node", "rate", "report", "round", "scripts", "skip-bad", "debt-limit")
 	return cmd
 }
 

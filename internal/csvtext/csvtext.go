@@ -35,12 +35,13 @@ var (
 	escapedInnerFormula = regexp.MustCompile(`([` + separators + `])'(` + padding + `[-+=@])`)
 )
 
-// openCell finds each place where Escape may put an apostrophe once the text is part of a longer one.
+// openCell finds each place where Escape may put an apostrophe once the text is part of a longer
+// one.
 var openCell = regexp.MustCompile(`[` + separators + `]` + padding + `(?:[-+=@]|$)`)
 
-// Interrupt inserts a filler wherever Escape could change a text that stands inside a cell. It is for
-// text such as a command, whose meaning an apostrophe would change. The filler must have a character
-// that is no quote, no space and no sign.
+// Interrupt inserts a filler wherever Escape could change a text that stands inside a cell. It is
+// for text such as a command, whose meaning an apostrophe would change. The filler must have a
+// character that is no quote, no space and no sign.
 func Interrupt(text, filler string) string {
 	if !strings.ContainsAny(text, separators) {
 		return text

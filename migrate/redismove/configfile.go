@@ -10,9 +10,9 @@ import (
 )
 
 // During a move, the mover does not put the fence into a configuration file, because CONFIG REWRITE
-// also writes users and modules there, which can change what the file means. But others do: Sentinel
-// rewrites the file in every failover. So the mover rewrites a file to remove a fence that an earlier
-// rewrite has saved, and at the finish, after which no mover raises the fence again.
+// also writes users and modules there, which can change what the file means. But others do:
+// Sentinel rewrites the file in every failover. So the mover rewrites a file to remove a fence that
+// an earlier rewrite has saved, and at the finish, after which no mover raises the fence again.
 
 // fenceNote is what tells whether the fence of one process is in its configuration file.
 type fenceNote struct {
@@ -59,8 +59,9 @@ func (m *mover) saveFence(ctx context.Context, n *node) {
 	m.servers.notes.Rewritten[n.server.Address()] = true
 }
 
-// checkRewritable returns why a server may not start after CONFIG REWRITE. A server refuses a module
-// or a user that both its file and its command line name, and does not say where it has them from.
+// checkRewritable returns why a server may not start after CONFIG REWRITE. A server refuses a
+// module or a user that both its file and its command line name, and does not say where it has them
+// from.
 func (n *node) checkRewritable(ctx context.Context) error {
 	switch {
 	case n.info["config_file"] == "":

@@ -118,8 +118,8 @@ func (m *mover) mendState(ctx context.Context) error {
 	return err
 }
 
-// undoLeaving handles a Redis that has come back with the record of an earlier way back. The entries
-// that it lists were decided long ago.
+// undoLeaving handles a Redis that has come back with the record of an earlier way back. The
+// entries that it lists were decided long ago.
 func (m *mover) undoLeaving(ctx context.Context, next moveState) error {
 	list, err := m.readUnbooked(ctx)
 	if err != nil {

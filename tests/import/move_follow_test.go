@@ -145,8 +145,8 @@ func (m *move) freeze(server *redistest.Server) (thaw func()) {
 }
 
 // After the switch, Redis fails in every way, in random order, with or without a mover. A further
-// program starts during each fault. The programs have no timeouts and the fault lasts until all have
-// paid, so a call that waited for Redis would never end.
+// program starts during each fault. The programs have no timeouts and the fault lasts until all
+// have paid, so a call that waited for Redis would never end.
 func moveWithFailingRedis(t *testing.T) {
 	m := newFollowedMove(t, "first", "restarted", "promoted", "frozen", "dead", "full")
 	m.replicas = []*redistest.Server{redistest.Start(t)}

@@ -109,7 +109,8 @@ func TestMoveBringsIDs(t *testing.T) {
 	s.says("redis move rehearse --end", 0)
 	s.says("redis move accept "+s.code(), 0)
 	s.hasEarned("usd", 0)
-	s.says("redis move switch --accept other-keys", 1, `such as "session:secret". If they remember`, "keeps no id as set members ('charged', ARGV[2])", "--accept ids")
+	s.says("redis move switch --accept other-keys", 1, `such as "session:secret". If they remember`,
+		"keeps no id as set members ('charged', ARGV[2])", "--accept ids")
 	s.says("redis move switch --accept other-keys,ids --claim-time 0", 0, "go:", `every other key that holds "1" counts as an id`)
 	s.delivers(before, door, repeated)
 	s.delivers(early, door, repeated)

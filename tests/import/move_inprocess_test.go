@@ -130,7 +130,8 @@ func TestMoveMissesItsIDs(t *testing.T) {
 	m.takes(redismove.Back, "", "ids")
 }
 
-// One script changes more keys than the mover's trackers keep, so the mover must read all keys again.
+// One script changes more keys than the mover's trackers keep, so the mover must read all keys
+// again.
 func TestMoveMissesNothingInABurst(t *testing.T) {
 	t.Parallel()
 	const burst = "for i = 1, 12000 do redis.call('MSET', 'credit:c' .. i, i, 'paid:' .. i, 1) end"

@@ -81,7 +81,8 @@ const (
 	outageOpening  = 1_000_000
 )
 
-// outage is a shop whose callers follow the highest turn, and repeat each call until it is answered.
+// outage is a shop whose callers follow the highest turn, and repeat each call until it is
+// answered.
 type outage struct {
 	*shop
 	sentinel *redistest.Server
