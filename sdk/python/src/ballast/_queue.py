@@ -267,20 +267,24 @@ class Queue:
         If its work may still fail, it is only logged, and the caller must call `withdraw` or `report_unsaved` later.
         """
         try:
-            if self._is_kept(kept) and not self.outage.is_on:
-                await self._save(kept)
-                await (self._try_briefly(kept) if self.outage.bills_later else self._try(kept))
-        except (KeyboardInterrupt, SystemExit):  # they can strike anywhere in a call that runs inline
-            kept.is_deferred = True
-            self._wake()
-            raise
-        await self._defer(kept)
+            await self._try_or_defer(kept)
+        except BaseException as interrupt:  # the handler of a signal can raise anywhere in a call that runs inline
+            if not is_inline() or isinstance(interrupt, GeneratorExit):
+                raise
+            await enter_loop(interrupt)
+            await self._try_or_defer(kept)
         if kept.rejection:
             raise kept.rejection
         if not kept.charge.pending or kept.file:
             return kept.charge
         await enter_loop()
         return self._log_unsaved(kept) if may_be_withdrawn else self.report_unsaved(kept)
+
+    async def _try_or_defer(self, kept: Kept) -> None:
+        if self._is_kept(kept) and not self.outage.is_on:
+            await self._save(kept)
+            await (self._try_briefly(kept) if self.outage.bills_later else self._try(kept))
+        await self._defer(kept)
 
     async def _try_briefly(self, kept: Kept) -> None:
         await enter_loop()
