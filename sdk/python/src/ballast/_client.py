@@ -188,7 +188,9 @@ class Ballast(_Charging, Methods):
         return self._run_charge(_refund(charge, options))
 
     def _run_charge(self, bill: Bill, is_awaited: bool = False) -> Charge:
-        return run_or_send(self._charge(bill, is_awaited), self._queue().call, bill.id) or bill.outcome(pending=True)
+        queue = self._queue()
+        charge = run_or_send(self._charge(bill, is_awaited), queue.call, bill.id, lambda: queue.stop_awaiting(bill.id))
+        return charge or bill.outcome(pending=True)
 
     def close(self) -> None:
         """Charges open meters, waits for the ends of holds, retries pending charges, and closes the connections.

@@ -113,7 +113,7 @@ class Hold(_Block):
         """Charges for work that is delivered, even above the hold, and releases the rest. See AsyncHold.charge."""
         amount, rounding = read_cost(cost), checked_rounding(rounding)
         charging = self._hold.charge_or_raise(amount, rounding, is_awaited=not _loop.in_finalizer())
-        charge = _loop.run_or_send(charging, self._hold.owner, self.id)
+        charge = _loop.run_or_send(charging, self._hold.owner, self.id, self._hold.stop_awaiting)
         return charge or self._hold.bill(amount, rounding).outcome(pending=True)
 
     def capture(self, amount: Amount | EllipsisType = ..., /, **options: Unpack[CaptureHoldOptions]) -> AppliedAmount:

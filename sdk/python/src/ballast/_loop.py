@@ -29,6 +29,8 @@ from ._wire import Record
 
 T = TypeVar("T")
 R = TypeVar("R", bound=Record)
+OnLeave = Callable[[], object] | None
+"""Runs in the library's loop if a call goes on after its caller has gone."""
 
 STALL_SECONDS = 10
 """Calls end by their own timeouts, unless the background thread is blocked. After this time a caller gives up on it."""
@@ -193,8 +195,10 @@ class _Call(Generic[T]):
     is_done = False
     _error: BaseException | None = None
 
-    def __init__(self, coroutine: Coroutine[Any, Any, T], context: contextvars.Context, owner: object) -> None:
-        self._coroutine, self._context, self._owner = coroutine, context, owner
+    def __init__(
+        self, coroutine: Coroutine[Any, Any, T], context: contextvars.Context, owner: object, on_leave: OnLeave
+    ) -> None:
+        self._coroutine, self._context, self._owner, self._on_leave = coroutine, context, owner, on_leave
         self.inbox = _callbacks.Inbox()
         context.run(_callbacks.callers_inbox.set, self.inbox)
 
@@ -210,12 +214,14 @@ class _Call(Generic[T]):
     def start(self) -> None:
         self._task = _background.start(self._owner, self._run()) if self._owner else asyncio.create_task(self._run())
 
-    def start_and_cancel(self) -> None:
+    def start_and_leave(self) -> None:
         self.start()
-        self.cancel()
+        self.leave()
 
-    def cancel(self) -> None:
-        self._task.get_loop().call_soon(self._task.cancel)  # a task that has not begun would not tell the coroutine
+    def leave(self) -> None:
+        """Notes that the caller has gone. That waits a turn, because the task may not have begun."""
+        if react := self._on_leave if self._owner else self._task.cancel:
+            self._task.get_loop().call_soon(react)
 
     async def _run(self) -> None:
         try:
@@ -256,6 +262,7 @@ def run(
     changes: bool = False,
     owner: object = None,
     inline: bool = True,
+    on_leave: OnLeave = None,
 ) -> T:
     """Returns the result of a call. If the caller is interrupted, the call is cancelled, unless it has an `owner`.
 
@@ -274,16 +281,16 @@ def run(
             interrupt = context.run(coroutine.send, None)
         except StopIteration as end:
             return cast(T, end.value)
-    call = _Call(coroutine, context, owner)
-    thread.hand(call.start_and_cancel if interrupt and not owner else call.start)
+    call = _Call(coroutine, context, owner, on_leave)
+    thread.hand(call.start_and_leave if interrupt else call.start)
     try:
         if interrupt:
             raise interrupt
         _wait(lambda: call.is_done, call.inbox, id, changes)
         return call.result()
     finally:
-        if not call.is_done and not owner and not interrupt:
-            thread.hand(call.cancel)
+        if not call.is_done and not interrupt:
+            thread.hand(call.leave)
         call.inbox.close()
 
 
@@ -306,12 +313,14 @@ def change(coroutine: Coroutine[Any, Any, R], answer: type[R], id: str, owner: o
     return run(coroutine, id, changes=True, owner=owner)
 
 
-def run_or_send(coroutine: Coroutine[Any, Any, T], owner: object, id: str | None = None) -> T | None:
+def run_or_send(
+    coroutine: Coroutine[Any, Any, T], owner: object, id: str | None = None, on_leave: OnLeave = None
+) -> T | None:
     """Makes a charge, even if the caller is interrupted. In a finalizer it returns None at once."""
     if in_finalizer():
         send(coroutine, "A charge", owner)
         return None
-    return run(coroutine, id, changes=True, owner=owner)
+    return run(coroutine, id, changes=True, owner=owner, on_leave=on_leave)
 
 
 class _LateFields(Mapping[str, Any]):

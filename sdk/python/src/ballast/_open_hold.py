@@ -213,6 +213,7 @@ class OpenHold:
         """Notes the end of the block, with the error that leaves it. Returns True if `release` must follow."""
         self._opened_at = None
         self.stop_extending()
+        self.stop_awaiting()  # the hold does not stay open for a corrected cost
         if error and _is_pending_charge(error, self.id):
             if self._queue.withdraw(self.id):
                 self._ended = True  # a void would wait for the cluster again, so the hold expires

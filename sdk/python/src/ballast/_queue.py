@@ -232,6 +232,10 @@ class Queue:
             kept.stop_awaiting()
         return kept
 
+    def stop_awaiting(self, id: str) -> None:
+        if kept := self._kept.get(id):
+            kept.stop_awaiting()
+
     def withdraw(self, id: str) -> bool:
         """Stops sending a charge that is on no disk, because its work has failed. Any thread may call it."""
         if not (kept := self._kept.get(id)) or kept.file:
