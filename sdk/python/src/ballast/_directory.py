@@ -48,10 +48,19 @@ class Directory:
         self._write(file, _to_json(bill, origin=self.owner.origin(home).as_stored()))
         return file
 
-    def name_cluster(self, bill: Bill, file: Path, home: Home) -> None:
-        """Adds the cluster's id to a file, which any other cluster at the same addresses would book otherwise."""
-        if file.exists():
-            self._replace(file, _to_json(bill, origin=self.owner.origin(home).as_stored()))
+    def name_cluster(self, bill: Bill, file: Path, home: Home) -> Path:
+        """Replaces a file with one that has the cluster's id in its content and its name, and returns that file.
+
+        Any other cluster at the same addresses would book the first file, or take it for its own bill with that id.
+        """
+        if not file.exists():
+            return file
+        origin = self.owner.origin(home)
+        named = file.with_stem(_stem(bill.id) + origin.tag)
+        self._write(named, _to_json(bill, origin=origin.as_stored()))
+        if named != file:
+            file.unlink(missing_ok=True)
+        return named
 
     def settle(self, bill: Bill, charge: Charge, file: Path | None, home: Home) -> bool:
         """Removes a bill. It notes first what is uncharged, and returns False if another worker has done that."""

@@ -190,7 +190,7 @@ class Queue:
 
     def admit(self, hold: str | None = None) -> None:
         """Refuses new work if the queue is full, so that no charge has to be dropped. It also refuses finished work."""
-        if hold in self._kept:
+        if hold and (kept := self._kept.get(hold)) and self._is_own(kept) is not False:
             detail = f"The work with the id {hold} is done, and its charge is pending. Do not run it again."
             raise HoldCapturedError({"code": "hold_captured", "detail": detail}, hold)
         if len(self._kept) >= self._settings.max_pending:
@@ -214,6 +214,8 @@ class Queue:
         is_new_call = is_awaited and not home and bill.hold == "none" and not bill.rounding and not self._directory
         home = home or self.cluster.home
         own = Kept(bill, Binding(None if is_new_call else home), home, scale, is_awaited)
+        if (adopted := self._kept.get(bill.id)) and not self._is_own(adopted):
+            self._remove(adopted)  # its file stays, and a later scan finds it again
         if (kept := self._kept.setdefault(bill.id, own)) is not own and kept.home is not home:
             if home is not self.cluster.home:
                 self._leave_behind(own)
@@ -380,7 +382,7 @@ class Queue:
             await enter_loop()  # callbacks run beside the loop
         if charge.pending and kept.lacks_cluster_id and kept.home.id and (file := kept.file):
             kept.lacks_cluster_id = False
-            await self._on_disk(lambda directory: directory.name_cluster(bill, file, kept.home))
+            kept.file = await self._on_disk(lambda directory: directory.name_cluster(bill, file, kept.home)) or file
         if charge.pending and kept.home is not self.cluster.home:
             self._leave_behind(kept)
             return
@@ -399,7 +401,11 @@ class Queue:
             except BallastError as error:
                 if not kept.home.is_reached:
                     raise _silence(kept.bill) from error
-        return bool(self._directory and self._directory.owner.owns(origin, kept.home))
+        return bool(self._is_own(kept))
+
+    def _is_own(self, kept: Kept) -> bool | None:
+        """Reports whether a bill is for its client's cluster. Returns None if only the first answer can tell."""
+        return self._directory.owner.owns(kept.origin, kept.home) if self._directory and kept.origin else True
 
     async def _book(self, call: Call, kept: Kept) -> Booked | None:
         """Returns None if it has rejected the cost."""
