@@ -146,3 +146,38 @@ def test_a_file_names_its_cluster_once_the_client_knows_it(cluster: Cluster, ali
         assert client.queue_refund(f"{alice}-job").pending  # its file is written before the client's first request
         [file] = tmp_path.iterdir()
         assert json.loads(file.read_text())["origin"]["urls"][0].startswith("cluster:")
+
+
+def test_an_adopted_file_of_another_cluster_hides_no_charge(
+    shops: tuple[Cluster, Cluster, Tunnel], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    first, second, tunnel = shops
+    with Ballast(tunnel.url, timeout=1, charges_dir=tmp_path) as client:
+        until(lambda: reads(client))
+        tunnel.lead_to(None)
+        assert all(client.charge("ann", "1.00", id=id).pending for id in ("same-cost", "other-cost", "held"))
+    files = age(tmp_path)
+
+    tunnel.lead_to(second)
+    monkeypatch.setattr("ballast._queue.PAUSE", 60)  # the calls come before the queue has checked the files
+    with Ballast(tunnel.url, charges_dir=tmp_path) as client:
+        until(lambda: client.charge_stats().pending == 3)
+        assert client.charge("ann", "1.00", id="same-cost").error is None
+        assert client.charge("ann", "2.00", id="other-cost").error is None
+        with client.hold("ann", "4.00", id="held") as hold:
+            assert hold.charge("4.00").error is None
+    assert (posted(first), posted(second), age(tmp_path)) == (Decimal(10), Decimal(3), files)
+
+
+def test_a_first_charge_deletes_no_file_of_another_cluster(
+    shops: tuple[Cluster, Cluster, Tunnel], tmp_path: Path
+) -> None:
+    _, second, tunnel = shops
+    with Ballast(tunnel.url, charges_dir=tmp_path) as client:
+        assert client.queue_refund("missing", id="job").pending  # its file is written before the first request
+    [file] = tmp_path.iterdir()
+
+    tunnel.lead_to(second)
+    with Ballast(tunnel.url, charges_dir=tmp_path) as client:
+        assert client.charge("ann", "1.00", id="job").error is None
+    assert list(tmp_path.iterdir()) == [file]
