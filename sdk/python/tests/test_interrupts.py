@@ -1,5 +1,6 @@
 """A charge goes on after its caller was interrupted or cancelled, wherever that happens."""
 
+import _thread
 import asyncio
 import signal
 import threading
@@ -10,7 +11,8 @@ from pathlib import Path
 import pytest
 from conftest import Answer, Proxy, Seen, until
 
-from ballast import AsyncBallast, Ballast, Charge, _directory
+from ballast import AsyncBallast, Ballast, Charge, UnknownOutcomeError, _directory, _loop
+from ballast._direct import DirectConnection
 from ballast.testing import Cluster
 
 
@@ -72,7 +74,8 @@ def test_an_interrupted_caller_cannot_correct_a_wrong_cost(
     with Ballast(proxy.url, on_uncharged=losses.append) as service, service.hold(alice, "5.00") as hold:
         interrupted(lambda: hold.charge("4.005") if has_hold else service.charge(alice, "4.005"))
         until(lambda: not service.charge_stats().pending)
-    assert (client.get_account(alice).posted, [loss.uncharged for loss in losses]) == (6, [Decimal("0.005")])
+    assert client.get_account(alice).posted == 6
+    assert [loss.uncharged for loss in losses] == [Decimal("0.005")]
 
 
 def test_a_task_that_never_began_cannot_correct_a_wrong_cost(cluster: Cluster, alice: str) -> None:
@@ -83,4 +86,30 @@ def test_a_task_that_never_began_cannot_correct_a_wrong_cost(cluster: Cluster, a
             asyncio.create_task(hold.charge("4.005")).cancel()
 
     asyncio.run(work())
-    assert (cluster.client.get_account(alice).posted, [loss.uncharged for loss in losses]) == (6, [Decimal("0.005")])
+    assert cluster.client.get_account(alice).posted == 6
+    assert [loss.uncharged for loss in losses] == [Decimal("0.005")]
+
+
+def test_a_signal_handler_gives_up_on_the_call_that_it_has_interrupted(
+    proxy: Proxy, client: Ballast, alice: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def wait_with_signal(*_: object) -> None:
+        watchdog.start()
+        monkeypatch.setattr(_loop, "STALL_SECONDS", 1)
+        with pytest.raises(UnknownOutcomeError) as raised:
+            hold.charge("0.40")
+        monkeypatch.undo()
+        handled.append("signal handler" in str(raised.value.__cause__))
+
+    handled: list[bool] = []
+    watchdog = threading.Timer(30, _thread.interrupt_main)
+    monkeypatch.setattr("ballast._watchdog.Peers.patience", lambda *_: 30)
+    with Ballast(proxy.url) as service, service.hold(alice, "1.00") as hold:
+        monkeypatch.setattr(DirectConnection, "wait", wait_with_signal)
+        try:
+            assert hold.charge("0.40").error is None
+        except KeyboardInterrupt:
+            pytest.fail("the handler has waited for 30 s")
+        finally:
+            watchdog.cancel()
+    assert (handled, client.get_account(alice).available) == ([True], Decimal("9.60"))

@@ -15,6 +15,7 @@ import multiprocessing.util
 import os
 import sys
 import threading
+import traceback
 from collections import deque
 from collections.abc import Callable, Coroutine, Generator, Iterator, Mapping
 from concurrent.futures import Future, ThreadPoolExecutor, wait
@@ -240,18 +241,32 @@ class _Call(Generic[T]):
         return self._result
 
 
+def _run_inline(coroutine: Coroutine[Any, Any, Any], context: contextvars.Context) -> BaseException | None:
+    """Runs a call until it needs the loop, and returns its interrupt. If the call ends, it raises StopIteration."""
+    interrupt: BaseException | None = context.run(coroutine.send, None)
+    return interrupt
+
+
+def _is_within_inline_call() -> bool:
+    """Reports whether a signal handler has interrupted a call, which cannot go on until the handler returns."""
+    return any(frame.f_code is _run_inline.__code__ for frame, _ in traceback.walk_stack(sys._getframe()))
+
+
 def _wait(is_done: Callable[[], bool], inbox: _callbacks.Inbox, id: str | None, changes: bool) -> None:
     """Waits for as long as the loop runs. It counts seconds, so that a process that was stopped does not give up."""
     silent, alive = 0, None
     while not is_done():
         if inbox.serve(timeout=1):
             continue
-        if alive is None or alive.is_set():
+        if alive is None or (alive.is_set() and not _is_within_inline_call()):
             silent, alive, thread = 0, threading.Event(), _thread(own_thread())
             thread.hand(alive.set)
             thread.wake()  # Ctrl-C may have interrupted another thread that was to wake the loop
         elif (silent := silent + 1) >= STALL_SECONDS:
             detail = f"The library's thread has been blocked for {STALL_SECONDS} s. Does this thread hold a lock?"
+            if alive.is_set():
+                detail = "This call may be waiting for the call that its signal handler has interrupted. "
+                detail += "Let the handler raise an exception or set a flag, and make the call outside the handler."
             error = UnavailableError({"code": "unavailable", "detail": detail}, id)
             raise unknown_outcome(error) if changes else error
 
@@ -278,7 +293,7 @@ def run(
     context, interrupt = contextvars.copy_context(), None
     if inline and not is_finalizer and is_inline():
         try:
-            interrupt = context.run(coroutine.send, None)
+            interrupt = _run_inline(coroutine, context)
         except StopIteration as end:
             return cast(T, end.value)
     call = _Call(coroutine, context, owner, on_leave)
