@@ -4,6 +4,7 @@
 // HTTP/2, every retry and probe would stay on a connection that has fallen silent.
 import plain, { type IncomingMessage } from "node:http";
 import secure from "node:https";
+import type { Duplex } from "node:stream";
 import { urlToHttpOptions } from "node:url";
 import { asBytes } from "./bytes.js";
 import { version } from "./generated/version.js";
@@ -19,6 +20,11 @@ interface Pool {
   basePath: string;
 }
 
+interface RequestOptions extends plain.ClientRequestArgs {
+  /** Gets a new connection at once. Through a proxy, the request gets it only after the TLS handshake, which has no time limit. */
+  onConnection?: (connection: Duplex | null | undefined) => void;
+}
+
 const userAgent = `ballastdb-node/${version}`;
 const pools = new Map<string, Pool>();
 
@@ -29,6 +35,12 @@ function poolOf(member: string): Pool {
     const [module, defaultPort] = url.protocol === "https:" ? [secure, 443] : [plain, 80];
     const { proxyEnv } = (module.globalAgent as { options?: plain.AgentOptions }).options ?? {}; // NODE_USE_ENV_PROXY sets it
     const agent = new module.Agent({ keepAlive: true, timeout: keepAliveMs, proxyEnv });
+    const connect = agent.createConnection.bind(agent);
+    agent.createConnection = (options: RequestOptions, done) => {
+      const connection = connect(options, done);
+      options.onConnection?.(connection);
+      return connection;
+    };
     const [host, port] = [urlToHttpOptions(url).hostname!, Number(url.port || defaultPort)];
     pools.set(member, (pool = { module, agent, host, port, basePath: url.pathname.replace(/\/$/, "") }));
   }
@@ -39,9 +51,13 @@ function sendWithAgent({ member, path, headers, body, isStream }: HttpRequest, c
   return new Promise((resolve, reject) => {
     const { module, agent, host, port, basePath } = poolOf(member);
     headers["User-Agent"] = userAgent;
-    const request = module.request({ agent, host, port, path: basePath + path, method: body === undefined ? "GET" : "POST", headers });
+    let connection: Duplex | null | undefined;
+    const method = body === undefined ? "GET" : "POST";
+    const options: RequestOptions = { agent, host, port, path: basePath + path, method, headers, onConnection: (made) => (connection = made) };
+    const request = module.request(options);
     cancellation.onAbort = (reason) => {
       reject(reason);
+      if (!request.socket) connection?.destroy();
       request.destroy();
     };
     request.on("error", reject).on("response", (response: IncomingMessage) => {

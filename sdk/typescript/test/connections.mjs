@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
+import { createServer } from "node:http";
 import { createSecureServer } from "node:http2";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -80,4 +81,21 @@ test("time limits work under a test's fake timers", async (t) => {
     new Ballast({ url: "${url}", timeoutMs: 6000 }).getClock().then(({ time }) => console.log(time))`;
   const { stdout } = await run(process.execPath, ["-e", program], { cwd: new URL("..", import.meta.url), timeout: 15_000 });
   assert.equal(stdout.trim(), "answered");
+});
+
+test("a program ends although a member behind its proxy never finishes the TLS handshake", async (t) => {
+  let tunnels = 0;
+  const proxy = createServer().listen(0, "127.0.0.1");
+  proxy.on("connect", (_, socket) => {
+    tunnels++;
+    t.after(() => socket.destroy());
+    socket.on("error", () => {}).write("HTTP/1.1 200 OK\r\n\r\n");
+  });
+  await once(proxy, "listening");
+  t.after(() => proxy.close());
+  const env = { ...process.env, NODE_USE_ENV_PROXY: "1", https_proxy: `http://127.0.0.1:${proxy.address().port}`, no_proxy: "", NO_PROXY: "" };
+  const options = JSON.stringify({ url: (await deadUrl()).replace("http", "https"), timeoutMs: 2000 });
+  const program = `new (require(".").Ballast)(${options}).getClock().catch(({ name }) => console.log(name))`;
+  const { stdout } = await run(process.execPath, ["-e", program], { env, cwd: new URL("..", import.meta.url), timeout: 20_000 });
+  assert.deepEqual([stdout.trim(), tunnels > 0], ["UnavailableError", true]);
 });
