@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -30,6 +31,7 @@ func (c *Client) admitOwnHold(ctx context.Context, op *ballastv1.Operation, leas
 	defer cancel()
 	defer context.AfterFunc(c.charges.stopping, cancel)()
 	var unanswered *ballastv1.Operation
+	begunIn := cmp.Or(c.boundTo(ctx), c.home())
 	kept, err := c.admitHold(call, op, least, func(ctx context.Context) (*ballastv1.Operation, error) {
 		sent, err := create(ctx)
 		if errors.Is(err, ErrUnknownOutcome) {
@@ -43,7 +45,7 @@ func (c *Client) admitOwnHold(ctx context.Context, op *ballastv1.Operation, leas
 	}
 	isAbandoned := errors.Is(call.Err(), context.Canceled) || strings.HasPrefix(op.GetId(), opid.Meter)
 	if unknown, is := errors.AsType[*UnknownOutcomeError](err); is && isAbandoned {
-		c.charges.running.Go(func() { c.voidAbandoned(ctx, unanswered) })
+		c.charges.running.Go(func() { c.voidAbandoned(c.bind(ctx, begunIn), unanswered) })
 		// A caller may retry with the error's id, and its work must not run under the voided hold.
 		unknown.IDs = []string{c.NewID()}
 		unknown.Cause = fmt.Errorf("the client voids the hold %q, so the id to retry with is new: %w", unanswered.GetId(), unknown.Cause)

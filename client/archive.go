@@ -6,7 +6,7 @@ import ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 // Its calls are plain gRPC: they have no retries and no timeout of their own. If the member is
 // silent before its first message while another member answers, a call fails as UNAVAILABLE.
 func (o *Operator) Archive(endpoint string) (ballastv1.ArchiveServiceClient, error) {
-	l, err := o.c.links.get(endpoint)
+	l, err := o.c.links.atMember(endpoint)
 	if err != nil {
 		return nil, failureHere(endpoint, err).asError()
 	}

@@ -23,13 +23,14 @@ type Backup struct {
 // followers refuses unless fromLeader is set, because its callers would feel the load. ctx bounds
 // the whole transfer, which also ends if the member sends nothing for a minute.
 func (o *Operator) Backup(ctx context.Context, endpoint string, least uint64, fromLeader bool) (*Backup, error) {
-	in, err := receiveFrom(ctx, o.c, endpoint, func(ctx context.Context, l *link) (func() (*ballastv1.BackupResponse, error), error) {
+	open := func(ctx context.Context, l *link) (func() (*ballastv1.BackupResponse, error), error) {
 		stream, err := l.operator.Backup(ctx, &ballastv1.BackupRequest{LeastIndex: least, FromLeader: fromLeader})
 		if err != nil {
 			return nil, err
 		}
 		return stream.Recv, nil
-	})
+	}
+	in, err := receiveFrom(ctx, o.c.links.atMember, endpoint, open)
 	if err != nil {
 		return nil, err
 	}

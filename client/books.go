@@ -39,13 +39,14 @@ func (c *Client) ExportAccounts(
 	if err := c.checkVersionOfRead(ctx, request); err != nil {
 		return nil, err
 	}
-	in, err := receiveFrom(ctx, c, endpoint, func(ctx context.Context, l *link) (func() (*ballastv1.ExportAccountsResponse, error), error) {
+	open := func(ctx context.Context, l *link) (func() (*ballastv1.ExportAccountsResponse, error), error) {
 		stream, err := l.books.ExportAccounts(ctx, request)
 		if err != nil {
 			return nil, err
 		}
 		return stream.Recv, nil
-	})
+	}
+	in, err := receiveFrom(ctx, c.links.atMember, endpoint, open)
 	if err != nil {
 		return nil, err
 	}
@@ -59,13 +60,14 @@ func (c *Client) ExportAccounts(
 func (c *Client) ExportEntries(
 	ctx context.Context, endpoint string, request *ballastv1.ExportEntriesRequest,
 ) (*Books[*ballastv1.Entry], error) {
-	in, err := receiveFrom(ctx, c, endpoint, func(ctx context.Context, l *link) (func() (*ballastv1.ExportEntriesResponse, error), error) {
+	open := func(ctx context.Context, l *link) (func() (*ballastv1.ExportEntriesResponse, error), error) {
 		stream, err := l.books.ExportEntries(ctx, request)
 		if err != nil {
 			return nil, err
 		}
 		return stream.Recv, nil
-	})
+	}
+	in, err := receiveFrom(ctx, c.links.atMember, endpoint, open)
 	if err != nil {
 		return nil, err
 	}

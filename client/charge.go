@@ -4,8 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
+	"unicode/utf8"
 
+	"github.com/ballastdb/ballast/internal/limits"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -62,7 +65,7 @@ type Charge struct {
 // charge that has no answer returns a *PendingChargeError. After the errors ErrInvalid,
 // ErrQueueFull and ErrClosed, the cost is not kept.
 func (c *Client) Charge(ctx context.Context, account string, cost int64, options ...OpOption) (Charge, error) {
-	op := chargeOptions(account, options)
+	op := mendReference(chargeOptions(account, options))
 	if err := first(checkCost(cost), c.prepareOne(op)); err != nil {
 		return Charge{}, err
 	}
@@ -86,6 +89,9 @@ func (c *Client) Charge(ctx context.Context, account string, cost int64, options
 
 // RepeatCharge sends the Request of a pending charge, from any Go program. The job is booked once,
 // however often you repeat it. The result and the errors are those of Client.Charge.
+//
+// It books in this client's cluster, even if the charge was made for another. So it also hands a
+// charge over after a split, or a restore under a new id: pass the content of the charge's file.
 func (c *Client) RepeatCharge(ctx context.Context, request string) (Charge, error) {
 	if request == "" {
 		return Charge{}, invalidf("request", "only a pending loss has a Request to repeat. "+
@@ -111,6 +117,17 @@ func chargeOptions(account string, options []OpOption) *ballastv1.Operation {
 			return debit
 		}
 	}
+	return op
+}
+
+// mendReference replaces what is not UTF-8 in a reference, such as half of a character that was
+// cut, because free text must not cost a charge. If the replacement does not fit, it is left out.
+func mendReference(op *ballastv1.Operation) *ballastv1.Operation {
+	mended := strings.ToValidUTF8(op.GetReference(), string(utf8.RuneError))
+	if len(mended) > limits.Reference {
+		mended = strings.ToValidUTF8(op.GetReference(), "")
+	}
+	op.Reference = mended
 	return op
 }
 
@@ -167,8 +184,8 @@ func (c chargeConfig) check() error {
 }
 
 // WithChargesDir keeps each charge in a file until the cluster has answered, so that it outlives
-// the process. Go programs that use the same cluster can share the directory, and then send each
-// other's charges. Give each cluster its own directory. New creates the directory with mode 0700.
+// the process. Go programs can share the directory. Each sends the charges of its own cluster, and
+// leaves the others alone. New creates the directory with mode 0700.
 // Default: BALLAST_CHARGES_DIR. Without a directory, see PendingChargeError.
 func WithChargesDir(dir string) Option {
 	return func(c *config) {
@@ -179,8 +196,8 @@ func WithChargesDir(dir string) Option {
 	}
 }
 
-// WithoutChargesDir makes the client ignore BALLAST_CHARGES_DIR. Give it to a tool that may address
-// any cluster, because a client sends the charges that it finds in its directory.
+// WithoutChargesDir makes the client ignore BALLAST_CHARGES_DIR. Give it to a tool that must not
+// send the charges of a service.
 func WithoutChargesDir() Option { return func(c *config) { c.charges.dir = "" } }
 
 // WithMaxPending sets how many charges may be pending before new work fails with ErrQueueFull, at

@@ -42,10 +42,10 @@ type chargeFile struct {
 // chargeFiles is a directory with a file for each pending charge. Processes share it without a
 // lock, because settling a charge twice is harmless. It logs its failures.
 type chargeFiles struct {
-	dir    string
-	owner  *chargeOwner
-	log    hclog.Logger
-	warned map[string]bool // the unreadable files; only scan uses it
+	dir       string
+	addresses chargeOrigin // of the client, without a cluster
+	log       hclog.Logger
+	warned    map[string]bool // the unreadable files and the other clusters; only scan uses it
 }
 
 func openChargeFiles(dir string, endpoints []string, log hclog.Logger) (*chargeFiles, error) {
@@ -63,11 +63,12 @@ func openChargeFiles(dir string, endpoints []string, log hclog.Logger) (*chargeF
 	if err := errors.Join(probe.Close(), os.Remove(probe.Name())); err != nil {
 		return nil, err
 	}
-	owner, err := openChargeOwner(dir, endpoints, log)
-	if err != nil {
-		return nil, err
-	}
-	return &chargeFiles{dir: dir, owner: owner, log: log, warned: map[string]bool{}}, nil
+	return &chargeFiles{dir: dir, addresses: newChargeOrigin(endpoints), log: log, warned: map[string]bool{}}, nil
+}
+
+// origin returns what the client writes into the files of a cluster, whose id may be empty.
+func (f *chargeFiles) origin(cluster string) chargeOrigin {
+	return chargeOrigin{Cluster: cluster, Endpoints: f.addresses.Endpoints}
 }
 
 func (f *chargeFiles) path(id, ending string) string {
@@ -79,33 +80,66 @@ func stem(id string) string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// stemOf returns the part of a file's name that comes from its id, without an owner's tag.
+// stemOf returns the part of a file's name that comes from its id, without a cluster's tag.
 func stemOf(path string) string {
 	name, _, _ := strings.Cut(strings.TrimSuffix(filepath.Base(path), pendingEnding), "-")
 	return name
 }
 
-// write returns the path of the charge's file, or "" if the charge is not on the disk.
-func (f *chargeFiles) write(record chargeRecord) string {
-	path := f.path(record.ID, pendingEnding)
-	if found, err := readCharge(path); err == nil && !f.owner.hasAnyOf(found.Endpoints) {
-		path = f.path(record.ID, f.owner.tag()+pendingEnding)
+// pathFor returns a path for a file that no other cluster's file has. If the client has used a
+// name with a tag before, it keeps that name.
+func (f *chargeFiles) pathFor(file chargeFile, ending string) string {
+	plain, tagged := f.path(file.ID, ending), f.path(file.ID, file.tag()+ending)
+	if _, err := os.Stat(tagged); err == nil {
+		return tagged
 	}
-	if err := f.create(path, chargeFile{chargeRecord: record}, os.Rename); err != nil {
+	if found, err := readCharge(plain); err == nil && !file.owns(found.chargeOrigin) {
+		return tagged
+	}
+	return plain
+}
+
+// write returns the path of the charge's file, or "" if the charge is not on the disk.
+func (f *chargeFiles) write(record chargeRecord, cluster string) string {
+	content := chargeFile{chargeRecord: record, chargeOrigin: f.origin(cluster)}
+	path := f.pathFor(content, pendingEnding)
+	err := f.create(path, content, linkOrRename)
+	if errors.Is(err, fs.ErrExist) { // this cluster's file, unless another process has just taken the name
+		if found, unread := readCharge(path); unread != nil || !content.owns(found.chargeOrigin) {
+			path = f.path(record.ID, content.tag()+pendingEnding)
+		}
+		err = f.create(path, content, os.Rename)
+	}
+	if err != nil {
 		f.log.Warn("a charge could not be written to its directory, so a crash can lose it", "id", record.ID, "error", err)
 		return ""
 	}
 	return path
 }
 
-// claimReport records what stays uncharged. It returns false if another process has done that.
-func (f *chargeFiles) claimReport(record chargeRecord, charge Charge) bool {
-	content := chargeFile{chargeRecord: record, Uncharged: charge.Uncharged, Reason: charge.Err.Error()}
-	ending := unchargedEnding
-	if !f.owner.isAlone() {
-		ending = f.owner.tag() + ending
+// linkOrRename is like os.Rename, but returns fs.ErrExist if the name is taken. A volume without
+// hard links cannot tell that.
+func linkOrRename(from, to string) error {
+	if err := os.Link(from, to); err == nil || errors.Is(err, fs.ErrExist) {
+		return err
 	}
-	err := f.create(f.path(record.ID, ending), content, renameOnce)
+	return os.Rename(from, to)
+}
+
+// nameCluster writes a cluster's id into a file, which may have had only addresses.
+func (f *chargeFiles) nameCluster(path string, record chargeRecord, cluster string) {
+	if found, err := readCharge(path); err != nil || found.Cluster != "" {
+		return
+	}
+	if err := f.create(path, chargeFile{chargeRecord: record, chargeOrigin: f.origin(cluster)}, os.Rename); err != nil {
+		f.log.Warn("the file of a charge could not be given its cluster's id", "file", path, "error", err)
+	}
+}
+
+// claimReport records what stays uncharged. It returns false if another process has done that.
+func (f *chargeFiles) claimReport(record chargeRecord, cluster string, charge Charge) bool {
+	content := chargeFile{chargeRecord: record, chargeOrigin: f.origin(cluster), Uncharged: charge.Uncharged, Reason: charge.Err.Error()}
+	err := f.create(f.pathFor(content, unchargedEnding), content, renameOnce)
 	if errors.Is(err, fs.ErrExist) {
 		return false
 	}
@@ -141,7 +175,6 @@ func (f *chargeFiles) create(path string, content chargeFile, publish func(from,
 	}
 	defer os.RemoveAll(temp.Name())
 	content.Version = fileVersion
-	content.chargeOrigin = f.owner.origin()
 	if err := errors.Join(json.NewEncoder(temp).Encode(content), temp.Sync(), temp.Close()); err != nil {
 		return err
 	}
@@ -169,10 +202,13 @@ type leftOver struct {
 	chargeRecord
 	path    string
 	written time.Time
+	// unconfirmed: the file names a cluster, and the client does not know its own yet.
+	unconfirmed bool
 }
 
-// scan yields this cluster's charges that are older than adoptAfter. It skips known stems.
-func (f *chargeFiles) scan(known map[string]bool) iter.Seq[leftOver] {
+// scan yields a cluster's charges that are older than adoptAfter, and skips known paths. If the
+// cluster's id is empty, it also yields those that may be the cluster's.
+func (f *chargeFiles) scan(cluster string, known map[string]bool) iter.Seq[leftOver] {
 	return func(yield func(leftOver) bool) {
 		entries, err := os.ReadDir(f.dir)
 		if err != nil {
@@ -181,7 +217,7 @@ func (f *chargeFiles) scan(known map[string]bool) iter.Seq[leftOver] {
 		for _, entry := range entries {
 			path := filepath.Join(f.dir, entry.Name())
 			ending := filepath.Ext(path)
-			if known[stemOf(path)] || ending != pendingEnding && ending != tempEnding {
+			if known[path] || ending != pendingEnding && ending != tempEnding {
 				continue
 			}
 			info, err := entry.Info()
@@ -193,15 +229,28 @@ func (f *chargeFiles) scan(known map[string]bool) iter.Seq[leftOver] {
 				_ = os.Remove(path) // it only takes space
 			case ending == pendingEnding && age > adoptAfter:
 				file, ok := f.read(path)
-				if !ok || !f.owner.maySend(file.chargeOrigin, path) {
+				unconfirmed := cluster == "" && file.Cluster != ""
+				if !ok || !unconfirmed && !f.maySend(cluster, file, path) {
 					continue
 				}
-				if !yield(leftOver{file.chargeRecord, path, info.ModTime()}) {
+				if !yield(leftOver{file.chargeRecord, path, info.ModTime(), unconfirmed}) {
 					return
 				}
 			}
 		}
 	}
+}
+
+// maySend reports whether a file is for a cluster. It warns once of each other cluster.
+func (f *chargeFiles) maySend(cluster string, file chargeFile, path string) bool {
+	if f.origin(cluster).owns(file.chargeOrigin) {
+		return true
+	}
+	if other := file.name(); !f.warned[other] {
+		f.warned[other] = true
+		f.log.Warn("this client leaves another cluster's charges alone: "+handOverAdvice, "file", path, "file_cluster", other)
+	}
+	return false
 }
 
 func (f *chargeFiles) read(path string) (file chargeFile, ok bool) {

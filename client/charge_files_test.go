@@ -41,7 +41,7 @@ func TestOneProcessReportsALoss(t *testing.T) {
 		}
 		var reports atomic.Int32
 		claim := func() {
-			if files.claimReport(record, Charge{Uncharged: 3, Err: errors.New("frozen")}) {
+			if files.claimReport(record, "cluster", Charge{Uncharged: 3, Err: errors.New("frozen")}) {
 				reports.Add(1)
 			}
 		}
@@ -56,6 +56,27 @@ func TestOneProcessReportsALoss(t *testing.T) {
 		if got, err := parseCharge(text); got.chargeRecord != record || reports.Load() != c.reports || len(left) != 1 {
 			t.Errorf("%s: %d reports, the files %v, and %+v: %v", name, reports.Load(), left, got, err)
 		}
+	}
+}
+
+func TestTwoClustersKeepTheirFilesForOneID(t *testing.T) {
+	files, err := openChargeFiles(t.TempDir(), []string{"bank-1:7401"}, hclog.NewNullLogger())
+	if err != nil {
+		t.Fatal(err)
+	}
+	record := chargeRecord{ID: "sms-1", Account: "alice", Amount: 8, Hold: holdNone}
+	for _, isFirst := range []bool{true, false} {
+		for _, cluster := range []string{"us", "eu"} {
+			if file, err := readCharge(files.write(record, cluster)); file.Cluster != cluster {
+				t.Errorf("%s has the file %+v: %v", cluster, file, err)
+			}
+			if files.claimReport(record, cluster, Charge{Uncharged: 3, Err: errors.New("frozen")}) != isFirst {
+				t.Errorf("%s must report its loss once", cluster)
+			}
+		}
+	}
+	if left, err := os.ReadDir(files.dir); len(left) != 4 {
+		t.Errorf("the directory has %v: %v", left, err)
 	}
 }
 

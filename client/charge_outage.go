@@ -23,6 +23,9 @@ func isOutage(err error) bool {
 	if hasCode(err, codes.Unauthenticated) || hasCode(err, codes.PermissionDenied) || errors.Is(err, ErrClosed) {
 		return false
 	}
+	if errors.Is(err, errClusterGone) {
+		return false // the present cluster may well answer
+	}
 	status, is := errors.AsType[*StatusError](err)
 	if is && status.Reason == ballastv1.Reason_REASON_INDEX_BUILDING || errors.Is(err, ErrPanic) {
 		return false // other calls are served

@@ -6,8 +6,9 @@ import (
 )
 
 // PendingChargeError says that a charge or a queued refund has no answer, and is on no disk. The
-// client keeps sending it, but only until the process ends. Deliver the work, store Request, and
-// pass it to Client.RepeatCharge. Never give the job a new id. See also WithChargesDir.
+// client keeps sending it, until the process ends or the cluster is gone. So deliver the work,
+// store Request, and pass it to Client.RepeatCharge. Never give the job a new id. See also
+// WithChargesDir.
 //
 // It matches ErrUnknownOutcome, and also ErrUnavailable or ErrClosed if its Cause does.
 type PendingChargeError struct {
@@ -27,7 +28,10 @@ func (e *PendingChargeError) Error() string {
 	if e.isRefund {
 		kind, advice = "refund", "never give it a new id"
 	}
-	return fmt.Sprintf("the %s %q has no answer and is on no disk (%v): %s; the client keeps trying while it runs; "+
+	if !errors.Is(e.Cause, ErrClosed) && !errors.Is(e.Cause, errClusterGone) {
+		advice += "; the client keeps trying while it runs"
+	}
+	return fmt.Sprintf("the %s %q has no answer and is on no disk (%v): %s; "+
 		"store this request for RepeatCharge, or set BALLAST_CHARGES_DIR to keep such requests: %s", kind, e.ID, e.Cause, advice, e.Request)
 }
 

@@ -1,7 +1,9 @@
 package client
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -33,7 +35,7 @@ type chargeQueue struct {
 	close    func()
 
 	mu        sync.Mutex
-	pending   map[string]*pendingCharge
+	pending   map[chargeKey]*pendingCharge
 	closed    bool // the last round is over
 	uncharged uint64
 	// unsecured has for each account what no hold covers: pending charges, and running work.
@@ -42,8 +44,17 @@ type chargeQueue struct {
 	outageAt time.Time
 }
 
+// chargeKey tells apart the charges that have one id in two clusters.
+type chargeKey struct {
+	id   string
+	home *home
+}
+
 type pendingCharge struct {
 	chargeRecord
+	// home is the only cluster that may book the charge. It is nil for a file that names a cluster
+	// while the client does not know its own. Such a charge is counted, but not sent: see confirm.
+	home  *home
 	ctx   context.Context // has the caller's values, and never ends
 	since time.Time
 	file  string // empty if the charge is only in memory
@@ -58,8 +69,12 @@ type pendingCharge struct {
 	wait       refundWait
 }
 
+func (p *pendingCharge) key() chargeKey { return chargeKey{p.ID, p.home} }
+
+func (p *pendingCharge) isUnconfirmed() bool { return p.home == nil }
+
 func newChargeQueue(c *Client) *chargeQueue {
-	q := &chargeQueue{chargeConfig: c.config.charges, client: c, pending: map[string]*pendingCharge{}, unsecured: map[string]int64{}}
+	q := &chargeQueue{chargeConfig: c.config.charges, client: c, pending: map[chargeKey]*pendingCharge{}, unsecured: map[string]int64{}}
 	q.stopping, q.stop = context.WithCancel(context.Background())
 	q.close = sync.OnceFunc(q.drain)
 	return q
@@ -76,7 +91,7 @@ func (q *chargeQueue) useDir() (err error) {
 	q.adopt()
 	q.start()
 	q.background(func() {
-		for wait.For(q.stopping, adoptAfter) == nil {
+		for q.confirm(q.stopping); wait.For(q.stopping, adoptAfter) == nil; q.confirm(q.stopping) {
 			q.adopt()
 		}
 	})
@@ -129,10 +144,13 @@ func (q *chargeQueue) checkOpen() error {
 	return nil
 }
 
-func (q *chargeQueue) find(id string) *pendingCharge {
+// find returns a pending charge of the client's present cluster, or nil.
+func (q *chargeQueue) find(id string) *pendingCharge { return q.at(chargeKey{id, q.client.home()}) }
+
+func (q *chargeQueue) at(key chargeKey) *pendingCharge {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return q.pending[id]
+	return q.pending[key]
 }
 
 func (q *chargeQueue) list(wanted func(*pendingCharge) bool) (charges []*pendingCharge) {
@@ -146,15 +164,17 @@ func (q *chargeQueue) list(wanted func(*pendingCharge) bool) (charges []*pending
 	return charges
 }
 
-// add keeps a charge. If the same one is pending already, it returns that.
+// add keeps a charge for the cluster to which ctx is bound, or else for the present one. If the
+// same one is pending already, it returns that.
 func (q *chargeQueue) add(ctx context.Context, record chargeRecord) *pendingCharge {
-	p := &pendingCharge{chargeRecord: record, ctx: context.WithoutCancel(ctx), since: time.Now()}
-	if q.files != nil && q.find(p.ID) == nil {
-		p.file = q.files.write(record)
+	h := cmp.Or(q.client.boundTo(ctx), q.client.home())
+	p := &pendingCharge{chargeRecord: record, home: h, ctx: context.WithoutCancel(ctx), since: time.Now()}
+	if q.files != nil && q.at(p.key()) == nil {
+		p.file = q.files.write(record, h.id())
 	}
 	switch kept := q.insert(p); {
 	case kept == nil:
-		p.turnedAway = new(q.abandon(p))
+		p.turnedAway = new(q.abandon(p, ErrClosed))
 	case kept.Account != p.Account || kept.Amount != p.Amount || kept.RefundOf != p.RefundOf:
 		charge := p.charge()
 		charge.Uncharged, charge.Err = p.cost(), &RefusedError{ID: p.ID, Code: ballastv1.ResultCode_RESULT_CODE_CONFLICT}
@@ -173,22 +193,22 @@ func (q *chargeQueue) insert(p *pendingCharge) *pendingCharge {
 	if q.closed {
 		return nil
 	}
-	if q.pending[p.ID] == nil {
-		q.pending[p.ID] = p
+	if q.pending[p.key()] == nil {
+		q.pending[p.key()] = p
 		if p.Hold != holdMade {
 			q.addUnsecured(p.Account, p.Amount)
 		}
 	}
-	return q.pending[p.ID]
+	return q.pending[p.key()]
 }
 
 func (q *chargeQueue) remove(p *pendingCharge) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.pending[p.ID] != p {
+	if q.pending[p.key()] != p {
 		return
 	}
-	delete(q.pending, p.ID)
+	delete(q.pending, p.key())
 	if p.Hold != holdMade {
 		q.addUnsecured(p.Account, -p.Amount)
 	}
@@ -196,18 +216,35 @@ func (q *chargeQueue) remove(p *pendingCharge) {
 
 // adopt takes over the charges that have been in the directory for a while.
 func (q *chargeQueue) adopt() {
-	known := map[string]bool{}
+	h := q.client.home()
+	cluster, known := h.id(), map[string]bool{}
 	for _, p := range q.list(anyCharge) {
-		known[stem(p.ID)] = true
+		known[p.file] = cluster == "" || !p.isUnconfirmed()
 	}
-	for found := range q.files.scan(known) {
+	for found := range q.files.scan(cluster, known) {
 		if q.isFull() {
 			return
 		}
 		p := &pendingCharge{chargeRecord: found.chargeRecord, ctx: context.Background(), since: found.written, file: found.path}
-		p.tried.Store(true)
+		if !found.unconfirmed {
+			p.home = h
+			p.tried.Store(true)
+		}
 		q.insert(p)
 	}
+}
+
+// confirm finds out the client's cluster if files wait for that, and keeps only that cluster's.
+func (q *chargeQueue) confirm(ctx context.Context) {
+	unconfirmed := q.list((*pendingCharge).isUnconfirmed)
+	if len(unconfirmed) == 0 || q.client.findHome(ctx) != nil {
+		return
+	}
+	q.adopt()
+	for _, p := range unconfirmed {
+		q.remove(p)
+	}
+	q.adopt() // they may have filled the queue
 }
 
 func (q *chargeQueue) isFull() bool {
@@ -229,11 +266,11 @@ func (q *chargeQueue) firstTry(p *pendingCharge) Charge {
 	if timeout := q.waitFor(q.client.config.timeout); timeout > 0 {
 		charge = q.try(q.stopping, p, timeout)
 	}
-	if charge.Pending && p.file == "" {
+	if charge.Pending && p.file == "" && !charge.isUnsaved() {
 		charge = p.unsaved(charge.Err)
 	}
 	switch {
-	case !charge.Pending, q.stopping.Err() != nil: // the last round follows
+	case !charge.Pending, q.stopping.Err() != nil, q.at(p.key()) != p: // the last round follows, or it was given up
 	case p.file == "":
 		p.reportedUnsaved.Do(func() { q.report(charge) })
 	default:
@@ -245,7 +282,7 @@ func (q *chargeQueue) firstTry(p *pendingCharge) Charge {
 
 // try sends a charge until the timeout, or until ctx ends.
 func (q *chargeQueue) try(ctx context.Context, p *pendingCharge, timeout time.Duration) Charge {
-	call, cancel := context.WithTimeout(p.ctx, timeout)
+	call, cancel := context.WithTimeout(q.client.bind(p.ctx, p.home), timeout)
 	defer cancel()
 	defer context.AfterFunc(ctx, cancel)()
 	var charge Charge
@@ -253,6 +290,9 @@ func (q *chargeQueue) try(ctx context.Context, p *pendingCharge, timeout time.Du
 		charge = q.refund(call, p)
 	} else {
 		charge = q.client.settle(call, p.chargeRecord)
+	}
+	if charge.Pending && p.home != q.client.home() {
+		return q.leaveBehind(p)
 	}
 	q.observe(charge.Err)
 	if !charge.Pending {
@@ -265,7 +305,7 @@ func (q *chargeQueue) try(ctx context.Context, p *pendingCharge, timeout time.Du
 func (q *chargeQueue) finish(p *pendingCharge, charge Charge) {
 	defer q.remove(p)
 	isLoss := charge.Uncharged > 0 || p.Hold == holdRefund && charge.Err != nil
-	if isLoss && (q.files == nil || q.files.claimReport(p.chargeRecord, charge)) {
+	if isLoss && (q.files == nil || q.files.claimReport(p.chargeRecord, p.home.id(), charge)) {
 		q.report(charge)
 	}
 	if p.file != "" {
@@ -300,36 +340,42 @@ func (q *chargeQueue) drain() {
 	q.stop()
 	q.mu.Unlock()
 	q.running.Wait()
-	if q.files != nil {
-		defer q.files.owner.close()
-		if q.files.owner.stopWaiting() {
-			q.adopt()
-		}
-	}
-	// Refunds come last, because their charges may be pending too.
-	if q.round(context.Background(), q.list(func(p *pendingCharge) bool { return p.Hold != holdRefund })) {
-		q.round(context.Background(), q.list(func(p *pendingCharge) bool { return p.Hold == holdRefund }))
+	q.confirm(context.Background())
+	charges := q.list(func(p *pendingCharge) bool { return !p.isUnconfirmed() && p.Hold != holdRefund })
+	refunds := q.list(func(p *pendingCharge) bool { return !p.isUnconfirmed() && p.Hold == holdRefund })
+	if q.round(context.Background(), charges) { // refunds come last, because their charges may be pending too
+		q.round(context.Background(), refunds)
 	}
 	q.mu.Lock()
 	q.closed = true
 	q.mu.Unlock()
 	for _, p := range q.list(anyCharge) {
-		p.finished.Do(func() { q.abandon(p) })
+		p.finished.Do(func() { q.abandon(p, ErrClosed) })
 	}
 }
 
-// abandon gives up a charge because the client is closed.
-func (q *chargeQueue) abandon(p *pendingCharge) Charge {
-	closed := &UnknownOutcomeError{IDs: []string{p.ID}, Cause: ErrClosed}
+// leaveBehind gives up a charge whose cluster is gone.
+func (q *chargeQueue) leaveBehind(p *pendingCharge) Charge {
 	if p.file != "" {
-		q.client.config.logger.Warn(p.kind()+" is left in its directory for another process",
-			"id", p.ID, "account", p.Account, "amount", p.Amount)
-		return p.pending(closed)
+		q.files.nameCluster(p.file, p.chargeRecord, p.home.id())
 	}
-	charge := p.unsaved(closed)
+	return q.abandon(p, errClusterGone)
+}
+
+// abandon gives up a charge, because the client is closed, or because the cluster is gone.
+func (q *chargeQueue) abandon(p *pendingCharge, why error) Charge {
+	unknown := &UnknownOutcomeError{IDs: []string{p.ID}, Cause: why}
+	if errors.Is(why, errClusterGone) || p.file == "" {
+		defer q.remove(p)
+	}
+	details := []any{"id", p.ID, "account", p.Account, "amount", p.Amount, "cause", why}
+	if p.file != "" {
+		q.client.config.logger.Warn(p.kind()+" is left in its directory for another process", details...)
+		return p.pending(unknown)
+	}
+	charge := p.unsaved(unknown)
 	p.reportedUnsaved.Do(func() { q.report(charge) })
-	q.client.config.logger.Error(p.kind()+" was given up, because the client is closed", "id", p.ID, "account", p.Account, "amount", p.Amount)
-	q.remove(p)
+	q.client.config.logger.Error(p.kind()+" was given up", details...)
 	return charge
 }
 

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -18,9 +16,6 @@ func (c *Client) settle(ctx context.Context, record chargeRecord) Charge {
 	}
 	charge := record.charge()
 	result, err := c.do(ctx, op)
-	if errors.Is(err, ErrHoldReserved) && !record.Foreign {
-		result, err = c.chargeAfterVoid(ctx, record, op)
-	}
 	switch {
 	case err == nil:
 		charge.Uncharged, charge.Err = result.GetUncharged(), shortfall(op, result)
@@ -34,19 +29,6 @@ func (c *Client) settle(ctx context.Context, record chargeRecord) Charge {
 		return record.pending(err)
 	}
 	return charge
-}
-
-// chargeAfterVoid books the charge of the library's own hold with no_grants. Cluster version 12
-// refuses that charge only while the hold is open.
-func (c *Client) chargeAfterVoid(ctx context.Context, record chargeRecord, op *ballastv1.Operation) (*ballastv1.Result, error) {
-	c.config.logger.Warn("charging a hold with no_grants needs cluster version 13, so the hold is voided first, and grants may pay",
-		"id", record.ID)
-	if _, err := c.VoidHold(ctx, record.ID, record.details); err != nil && !errors.Is(err, ErrRefused) {
-		return nil, err
-	}
-	again := proto.CloneOf(op)
-	again.RetryRefused = true
-	return c.do(ctx, again)
 }
 
 // shortfall returns the Err of a Charge that the debt limit has not covered, and otherwise nil.

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/limits"
 	"github.com/ballastdb/ballast/internal/testing/slow"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -47,6 +48,7 @@ func TestDeliveredWorkIsChargedOnce(t *testing.T) {
 		"a named hold is charged after an outage":   namedHoldInAnOutage,
 		"a reused id leaves another hold alone":     reusedID,
 		"a cap of 0 lets running work pay":          suspended,
+		"half a character costs no charge":          brokenUnicode,
 	} {
 		t.Run(name, func(t *testing.T) { test(newCustomer(t, cluster)) })
 	}
@@ -65,6 +67,22 @@ func zeroCost(u *customer) {
 	u.hold(c, 80).Close()
 	wantErr(u.T, u.meter(c, 80).Close(), nil)
 	u.settles(c, 0, 0)
+}
+
+func brokenUnicode(u *customer) {
+	c, half := u.connect(), "😀"[:2]
+	full := strings.Repeat("r", limits.Reference-len(half))
+	for given, want := range map[string]string{"chat " + half: "chat \uFFFD", full + half: full} {
+		charge, err := c.Charge(u.Context(), u.account, 1, client.WithReference(given))
+		if err != nil || charge.Err != nil || charge.Reference != want {
+			u.Errorf("%+v: %v", charge, err)
+		}
+	}
+	_, err := c.Charge(u.Context(), u.account, 1, u.id(half))
+	wantErr(u.T, err, client.ErrInvalid)
+	_, err = c.StatementPage(u.Context(), u.account+half, client.Stretch{})
+	wantErr(u.T, err, client.ErrInvalid)
+	u.settles(c, 2, 0)
 }
 
 func repeatedJob(u *customer) {

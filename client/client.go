@@ -17,6 +17,7 @@ type Client struct {
 	directory *directory
 	links     *links
 	scout     *scout
+	mover     *mover
 	clock     *logClock
 	holds     unansweredHolds
 	charges   *chargeQueue
@@ -30,6 +31,8 @@ type Client struct {
 // One is enough, because the client learns the others from it. All are better, because that one may
 // be down when the program starts. One string may list several, separated by commas, as in
 // BALLAST_ENDPOINTS. New does not connect: if the cluster is down, the first call reports it.
+//
+// The client stays with the cluster that answers first, for as long as any of its members answers.
 func New(endpoints []string, options ...Option) (*Client, error) {
 	cfg, err := newConfig(options)
 	if err != nil {
@@ -68,7 +71,8 @@ func newClient(cfg *config, endpoints []string, pool *connections) *Client {
 		config: cfg, directory: members, links: newLinks(cfg, pool, members, clock), clock: clock,
 		closing: closing, close: cancel, holds: unansweredHolds{byID: map[string]int{}},
 	}
-	c.scout = &scout{links: c.links, closing: closing}
+	c.mover = &mover{client: c}
+	c.scout = &scout{links: c.links, mover: c.mover, closing: closing}
 	c.charges = newChargeQueue(c)
 	if file, is := cfg.caller.(*tokenFile); is {
 		c.links.wg.Go(func() { file.follow(closing, cfg.logger) })

@@ -8,9 +8,12 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/peer"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/ballastdb/ballast/internal/clusterpin"
 	"github.com/ballastdb/ballast/internal/moneywire"
@@ -113,8 +116,10 @@ type callerConn struct {
 	caller  credentials.PerRPCCredentials // nil: the connection identifies the caller
 	link    context.Context
 	forward string // the value of moneywire.ForwardHeader
-	// pin returns the value of clusterpin.Header, or "" if calls carry none.
-	pin func() string
+	// home is the cluster that calls name. nil: they are for whichever member has the address.
+	home *home
+	// named receives the cluster that a member names while the home's pin is unknown.
+	named *atomic.Pointer[clusterpin.Pin]
 }
 
 // receiverKey is the context key of a *peer.Peer. gRPC sets its address if the call got a
@@ -123,18 +128,31 @@ type receiverKey struct{}
 
 // Invoke implements grpc.ClientConnInterface.
 func (c callerConn) Invoke(ctx context.Context, method string, request, answer any, options ...grpc.CallOption) error {
+	ctx, learns := c.withPin(ctx)
 	ctx, end := c.whileLinked(ctx)
 	defer end()
+	if learns {
+		var header metadata.MD
+		options = append(slices.Clip(options), grpc.Header(&header))
+		defer func() { noteNamed(c.named, header) }()
+	}
 	if receiver, wanted := ctx.Value(receiverKey{}).(*peer.Peer); wanted {
 		options = append(slices.Clip(options), grpc.Peer(receiver))
 	}
-	return c.connection.Invoke(ctx, method, request, answer, c.identified(options)...)
+	err := c.connection.Invoke(ctx, method, request, answer, c.identified(options)...)
+	if message, is := request.(proto.Message); is && status.Code(err) == codes.Internal {
+		if _, broken := proto.Marshal(message); broken != nil { // a text is not UTF-8, so nothing was sent
+			return status.Errorf(codes.InvalidArgument, "the request cannot be sent: %v", broken)
+		}
+	}
+	return err
 }
 
 // NewStream implements grpc.ClientConnInterface.
 func (c callerConn) NewStream(
 	ctx context.Context, d *grpc.StreamDesc, method string, options ...grpc.CallOption,
 ) (grpc.ClientStream, error) {
+	ctx, learns := c.withPin(ctx)
 	ctx, end := c.whileLinked(ctx)
 	if file, is := c.caller.(*tokenFile); is {
 		end = file.endWithToken(method, end)
@@ -142,14 +160,27 @@ func (c callerConn) NewStream(
 	stream, err := c.connection.NewStream(ctx, d, method, append(c.identified(options), grpc.OnFinish(func(error) { end() }))...)
 	if err != nil {
 		end()
+		return nil, err
 	}
-	return stream, err
+	if learns {
+		return &namingStream{ClientStream: stream, named: c.named}, nil
+	}
+	return stream, nil
+}
+
+// withPin names the cluster in a call. If that is not known yet, the answer names it.
+func (c callerConn) withPin(ctx context.Context) (_ context.Context, learns bool) {
+	if c.home == nil {
+		return ctx, false
+	}
+	pin := c.home.pin.Load()
+	if pin == nil {
+		return ctx, true
+	}
+	return metadata.AppendToOutgoingContext(ctx, clusterpin.Header, pin.String()), false
 }
 
 func (c callerConn) whileLinked(ctx context.Context) (_ context.Context, end func()) {
-	if pin := c.pin(); pin != "" {
-		ctx = metadata.AppendToOutgoingContext(ctx, clusterpin.Header, pin)
-	}
 	ctx, cancel := context.WithCancel(metadata.AppendToOutgoingContext(ctx, moneywire.ForwardHeader, c.forward))
 	stop := context.AfterFunc(c.link, cancel)
 	return ctx, func() {

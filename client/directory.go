@@ -19,8 +19,6 @@ type directory struct {
 	avoided  []string // silent members, which get no turn
 	// fallbacks are the learned addresses that no hint has named. They go when a seed serves.
 	fallbacks []string
-	// pin names the cluster in calls to learned addresses; empty if it is not known.
-	pin string
 	// doubts wakes the scout.
 	doubts chan struct{}
 }
@@ -100,20 +98,11 @@ func (d *directory) seedsFromCurrent() []string {
 	return slices.Concat(d.seeds[first:], d.seeds[:first])
 }
 
-func (d *directory) setPin(pin string) {
+// forget drops all that was learned about a cluster.
+func (d *directory) forget() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.pin = pin
-}
-
-// pinFor returns the pin for calls to an address. Addresses that the program has named have none.
-func (d *directory) pinFor(address string) string {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if !slices.Contains(d.learned, address) {
-		return ""
-	}
-	return d.pin
+	d.learned, d.fallbacks, d.current = nil, nil, d.seeds[0]
 }
 
 // doubt tells the scout that an address has failed, or is overdue.

@@ -74,7 +74,7 @@
 //   - Done: no error.
 //   - Refused: ErrRefused, and an error that says why, such as ErrInsufficientFunds. The operation
 //     did nothing. To try it again with the same id, add WithRetryRefused. Submit returns refusals
-//     as results instead.
+//     as results instead. For a cost of delivered work, a refusal is about the uncharged part only.
 //   - Not done: ErrNotDone, often with ErrUnavailable. This call did nothing. Try again.
 //   - Unknown: ErrUnknownOutcome. The operation may have taken effect. Try again with the same id:
 //     it takes effect at most once. With a new id it could take effect twice.

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/ballastdb/ballast/internal/clusterpin"
 	"github.com/ballastdb/ballast/internal/overload"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -111,6 +112,9 @@ func (f *failure) moved() bool { return errors.Is(f.cause, errMoved) }
 // may name itself.
 func (f *failure) notLeader() bool { return f.reason == ballastv1.Reason_REASON_NOT_LEADER }
 
+// isOtherCluster reports whether a member has refused the call because of its pin.
+func (f *failure) isOtherCluster() bool { return f.fromMember && f.message == clusterpin.Refusal }
+
 func (f *failure) isOverload() bool { return overload.Is(f.code, f.reason) }
 
 func (f *failure) isPanic() bool { return f.reason == ballastv1.Reason_REASON_PANIC }
@@ -137,6 +141,8 @@ func (f *failure) final() bool {
 		return true
 	case codes.FailedPrecondition: // the call is impossible until someone changes the cluster
 		return !f.notLeader()
+	case codes.Aborted:
+		return errors.Is(f.cause, errClusterGone)
 	case codes.Internal:
 		return f.isPanic() && !f.shared && !f.ofStream
 	}

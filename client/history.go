@@ -9,7 +9,7 @@ import (
 // History returns the service that `ballast history fill` uses, on the member at endpoint. Its
 // calls are plain gRPC: they have no retries and no timeout of their own.
 func (o *Operator) History(endpoint string) (ballastv1.HistoryServiceClient, error) {
-	l, err := o.c.links.get(endpoint)
+	l, err := o.c.links.atMember(endpoint)
 	if err != nil {
 		return nil, failureHere(endpoint, err).asError()
 	}

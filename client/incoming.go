@@ -25,9 +25,9 @@ type incoming[T any] struct {
 // receiveFrom opens a stream from the member at endpoint. ctx bounds the whole stream, which also
 // ends if the member sends nothing for a minute.
 func receiveFrom[T any](
-	ctx context.Context, c *Client, endpoint string, open func(context.Context, *link) (func() (*T, error), error),
+	ctx context.Context, linkTo func(string) (*link, error), endpoint string, open func(context.Context, *link) (func() (*T, error), error),
 ) (*incoming[T], error) {
-	l, err := c.links.get(endpoint)
+	l, err := linkTo(endpoint)
 	if err != nil {
 		return nil, failureHere(endpoint, err).asError()
 	}

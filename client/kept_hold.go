@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -21,7 +22,8 @@ const (
 // reservation of what can be billed later. An OpenHold has one, and a Meter has one for each step.
 type keptHold struct {
 	client *Client
-	ctx    context.Context // has the caller's values, and never ends
+	home   *home           // the cluster in which the work began
+	ctx    context.Context // has the caller's values, is bound to home, and never ends
 	record chargeRecord
 	// amount is what is held or reserved.
 	amount int64
@@ -81,7 +83,8 @@ func (c *Client) admitHold(ctx context.Context, op *ballastv1.Operation, least i
 // keep takes over a hold that was admitted.
 func (c *Client) keep(ctx context.Context, op *ballastv1.Operation, reserved int64) *keptHold {
 	terms := op.GetHold()
-	h := &keptHold{client: c, ctx: context.WithoutCancel(ctx), record: newRecord(op, terms.GetAccount(), holdMade)}
+	h := &keptHold{client: c, home: cmp.Or(c.boundTo(ctx), c.home()), record: newRecord(op, terms.GetAccount(), holdMade)}
+	h.ctx = c.bind(context.WithoutCancel(ctx), h.home)
 	if reserved > 0 {
 		h.record.Hold, h.amount = holdMaybe, reserved
 		h.release = sync.OnceFunc(func() { c.charges.release(terms.GetAccount(), reserved) })
@@ -103,7 +106,7 @@ func (c *Client) keepExtending(ctx context.Context, hold string, timeout time.Du
 		call, cancel := context.WithDeadline(ctx, next)
 		_, err := c.ExtendHold(call, hold, timeout)
 		cancel()
-		if errors.Is(err, ErrRefused) {
+		if errors.Is(err, ErrRefused) || errors.Is(err, errClusterGone) {
 			return // the hold has ended, and its charge finds out how
 		}
 		if err != nil && ctx.Err() == nil {
@@ -114,6 +117,7 @@ func (c *Client) keepExtending(ctx context.Context, hold string, timeout time.Du
 
 // end charges a cost, and waits for the answer. A cost of 0 voids the hold.
 func (h *keptHold) end(ctx context.Context, cost int64) Charge {
+	ctx = h.client.bind(ctx, h.home)
 	record := h.record
 	record.Amount = cost
 	if cost == 0 {

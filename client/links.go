@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/status"
 
+	"github.com/ballastdb/ballast/internal/clusterpin"
 	"github.com/ballastdb/ballast/internal/moneywire"
 	"github.com/ballastdb/ballast/internal/panics"
 	"github.com/ballastdb/ballast/internal/resolver"
@@ -60,6 +61,8 @@ type link struct {
 	member atomic.Pointer[string]
 	// unreachable: the member leads, and is silent only on this link.
 	unreachable atomic.Bool
+	// named is the cluster that the member has named in the answer to a call without a pin, or nil.
+	named atomic.Pointer[clusterpin.Pin]
 }
 
 // links has one link for each route in use, and owns the goroutines of their lanes and watchdogs.
@@ -69,6 +72,8 @@ type links struct {
 	clock     *logClock
 	config    *config
 	latency   latency
+	// home is that of all listed links. It changes only under the mutex.
+	home atomic.Pointer[home]
 
 	wg      sync.WaitGroup
 	mu      sync.Mutex
@@ -79,7 +84,9 @@ type links struct {
 }
 
 func newLinks(cfg *config, pool *connections, d *directory, clock *logClock) *links {
-	return &links{pool: pool, directory: d, clock: clock, config: cfg, byRoute: map[route]*link{}, forwardsTo: map[string]string{}}
+	p := &links{pool: pool, directory: d, clock: clock, config: cfg, byRoute: map[route]*link{}, forwardsTo: map[string]string{}}
+	p.home.Store(&home{})
+	return p
 }
 
 func newConnections(cfg *config) *connections {
@@ -116,7 +123,10 @@ func (p *links) get(endpoint string) (*link, error) {
 	defer p.mu.Unlock()
 	way := p.routeTo(endpoint)
 	if l := p.byRoute[way]; l != nil && !p.closed {
-		return l, nil
+		if named := l.named.Load(); named == nil || l.conn.home.admits(*named) {
+			return l, nil
+		}
+		p.dropEndpoint(endpoint) // it may have a stream without a pin, to another cluster
 	}
 	var shared *connection
 	if direct := p.byRoute[route{endpoint: endpoint}]; direct != nil {
@@ -127,6 +137,32 @@ func (p *links) get(endpoint string) (*link, error) {
 		p.byRoute[way] = l
 	}
 	return l, err
+}
+
+// atMember is get for calls that an operator addresses to one member, of whichever cluster. The
+// link has no lanes.
+func (p *links) atMember(endpoint string) (*link, error) {
+	l, err := p.get(endpoint)
+	if err != nil {
+		return nil, err
+	}
+	conn := l.conn
+	conn.home = nil
+	return &link{
+		route: l.route, conn: conn, forAny: l.forAny,
+		operator: ballastv1.NewOperatorServiceClient(conn), books: ballastv1.NewBooksServiceClient(conn),
+	}, nil
+}
+
+// moveTo gives the client a new home, and closes all links to the old one.
+func (p *links) moveTo(next *home) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.home.Store(next)
+	for way := range p.byRoute {
+		p.dropEndpoint(way.endpoint)
+	}
+	clear(p.forwardsTo)
 }
 
 // inUse returns the link to an address if it has a connection or is making one, and otherwise nil.
@@ -155,13 +191,13 @@ func (p *links) open(way route, shared *connection) (*link, error) {
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	conn := callerConn{connection: shared, caller: p.config.caller, link: ctx, forward: cmp.Or(way.leader, moneywire.ForwardNever)}
-	conn.pin = func() string { return p.directory.pinFor(way.endpoint) }
-	l := &link{
-		route: way, conn: conn, cancel: cancel, streams: make(chan struct{}, maxTries),
-		money: ballastv1.NewMoneyServiceClient(conn), operator: ballastv1.NewOperatorServiceClient(conn),
-		books: ballastv1.NewBooksServiceClient(conn),
+	l := &link{route: way, cancel: cancel, streams: make(chan struct{}, maxTries)}
+	conn := callerConn{
+		connection: shared, caller: p.config.caller, link: ctx, forward: cmp.Or(way.leader, moneywire.ForwardNever),
+		home: p.home.Load(), named: &l.named,
 	}
+	l.conn, l.money = conn, ballastv1.NewMoneyServiceClient(conn)
+	l.operator, l.books = ballastv1.NewOperatorServiceClient(conn), ballastv1.NewBooksServiceClient(conn)
 	l.lane = newLane(way.endpoint, l.openStream(), p.clock, p.config.logger)
 	l.forLeader, l.forAny = newWatchdog(p, l, true), newWatchdog(p, l, false)
 	l.lane.heard = l.forLeader.heard
@@ -294,9 +330,10 @@ func (p *links) openUnlisted(endpoint string) *link {
 func (p *links) replace(l *link) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if p.closed || l.conn.home != p.home.Load() {
+		l.cancel()
+		return
+	}
 	p.dropEndpoint(l.endpoint)
 	p.byRoute[l.route] = l
-	if p.closed {
-		l.cancel()
-	}
 }

@@ -22,6 +22,7 @@ import (
 type Meter struct {
 	client   *Client
 	template *ballastv1.Operation // the hold of a whole step
+	home     *home                // the cluster of the first step, and so of all
 
 	// adding lets one Add at a time replace the step, and guards uncapped.
 	adding   sync.Mutex
@@ -76,7 +77,7 @@ func (m *Meter) Add(ctx context.Context, cost int64) error {
 	if charge.Err != nil && !(isOutage(charge.Err) && m.mayGoOn(charge, cost)) {
 		return charge.Err
 	}
-	return m.nextStep(ctx, cost)
+	return m.nextStep(m.client.bind(ctx, m.home), cost)
 }
 
 // mayGoOn reports whether to ask for another step although the last one met an outage.
@@ -90,7 +91,8 @@ func (m *Meter) mayGoOn(last Charge, cost int64) bool {
 
 // AddOverrun counts the cost of something that is already delivered, such as the usage that a model
 // reports in its last chunk. It is charged even without money, after Close or in an outage. The
-// error is a refusal if a part stays uncharged, or a *PendingChargeError.
+// error is a *PendingChargeError, or a refusal if a part stays uncharged. The other part is booked
+// then, so never add the cost again.
 func (m *Meter) AddOverrun(ctx context.Context, cost int64) error {
 	m.mu.Lock()
 	if err := m.check(cost); err != nil || cost == 0 {
@@ -112,7 +114,7 @@ func (m *Meter) AddOverrun(ctx context.Context, cost int64) error {
 	case !open:
 		record := newRecord(m.newHold(cost), m.template.GetHold().GetAccount(), holdNone)
 		record.Amount = cost
-		charge = q.firstTry(q.add(ctx, record))
+		charge = q.firstTry(q.add(m.client.bind(ctx, m.home), record))
 	case !fits:
 		charge = m.finish(step)
 	}
@@ -141,6 +143,9 @@ func (m *Meter) Close() error {
 	isLeftToClose := m.client.charges.stopping.Err() != nil // Client.Close makes the last try, and reports a loss
 	if charge.Pending && (isLeftToClose || isOutage(charge.Err) && !charge.isUnsaved()) {
 		return nil
+	}
+	if charge.Pending && errors.Is(charge.Err, ErrNotDone) { // only its last try was not done
+		return partlyAnswered([]*ballastv1.Operation{{Id: charge.ID}}, charge.Err)
 	}
 	return charge.Err
 }
@@ -201,6 +206,9 @@ func (m *Meter) nextStep(ctx context.Context, cost int64) error {
 	hold, err := m.hold(ctx, max(cost, 1))
 	if err != nil {
 		return err
+	}
+	if m.home == nil {
+		m.home = hold.home
 	}
 	done := make(chan struct{})
 	step := &meterStep{limit: hold.amount, idle: time.NewTimer(m.timeout())}

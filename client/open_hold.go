@@ -40,7 +40,7 @@ func (c *Client) OpenHold(ctx context.Context, account string, estimate int64, o
 }
 
 func newKeptHold(account string, amount int64, options []OpOption) *ballastv1.Operation {
-	op := NewHold(account, amount, HoldTerms{Timeout: keptTimeout}, options...)
+	op := mendReference(NewHold(account, amount, HoldTerms{Timeout: keptTimeout}, options...))
 	if op.GetHold().GetInParts() {
 		reject(op, "hold.in_parts", "true, but this hold is charged only once: for several captures, use Hold and Capture")
 	}

@@ -317,7 +317,7 @@ func (o *Operator) LeaderStatus(ctx context.Context) (*ballastv1.StatusResponse,
 
 // at asks the member at endpoint, without a retry.
 func (o *Operator) at(ctx context.Context, endpoint string, ask callFunc) error {
-	l, err := o.c.links.get(endpoint)
+	l, err := o.c.links.atMember(endpoint)
 	if err != nil {
 		return failureHere(endpoint, err).asError()
 	}

@@ -97,7 +97,7 @@ func receiveParts(receive func() (*ballastv1.CollectDebugResponse, error), part 
 func (o *Operator) InspectSnapshot(
 	ctx context.Context, endpoint string, verify bool, progress func(read, of uint64),
 ) (*ballastv1.SnapshotReport, error) {
-	l, err := o.c.links.get(endpoint)
+	l, err := o.c.links.atMember(endpoint)
 	if err != nil {
 		return nil, failureHere(endpoint, err).asError()
 	}

@@ -267,7 +267,7 @@ func (l *link) briefStatus(ctx context.Context) (*ballastv1.StatusResponse, erro
 // to another cluster.
 func (l *link) whoLeads(ctx context.Context) *ballastv1.StatusResponse {
 	s, err := l.briefStatus(ctx)
-	if pin := l.conn.pin(); err != nil || pin != "" && !pinOf(s).Admits(pin) {
+	if err != nil || !l.conn.home.admits(pinOf(s)) {
 		return &ballastv1.StatusResponse{}
 	}
 	l.member.Store(new(clientAddress(s, s.GetName())))

@@ -32,7 +32,7 @@ const (
 // The result has RefundOf set, and the errors are those of Client.Charge. So without a directory, a
 // refund that must wait returns a *PendingChargeError.
 func (c *Client) QueueRefund(ctx context.Context, charge string, amount int64, options ...OpOption) (Charge, error) {
-	op := refundOf(charge, amount, options...)
+	op := mendReference(refundOf(charge, amount, options...))
 	if err := c.prepareOne(op); err != nil {
 		return Charge{}, err
 	}

@@ -35,7 +35,7 @@ func (c *Client) RefundReference(ctx context.Context, account, reference string,
 		return err
 	}
 	call := Call{Name: "RefundReference", ID: request.GetId(), Account: account}
-	err = c.config.hook.around(ctx, call, func(ctx context.Context) error { return c.read(ctx, false, try) })
+	err = c.config.hook.around(ctx, call, func(ctx context.Context) error { return c.read(ctx, false, callFunc(try).inOneCluster()) })
 	if err != nil && maybe {
 		return nil, &UnknownOutcomeError{IDs: []string{request.GetId()}, Cause: err}
 	}

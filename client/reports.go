@@ -164,11 +164,15 @@ func openReport[R, T any, P reportPiece[R]](
 	if err := c.checkVersionOfRead(ctx, request); err != nil {
 		return nil, err
 	}
+	linkTo := c.links.get
+	if endpoint != "" {
+		linkTo = c.links.atMember
+	}
 	sources, err := c.sources(ctx, endpoint)
 	for i, from := range sources {
 		var in *incoming[R]
 		var first P
-		in, err = receiveFrom(ctx, c, from.endpoint, func(ctx context.Context, l *link) (func() (*R, error), error) {
+		in, err = receiveFrom(ctx, linkTo, from.endpoint, func(ctx context.Context, l *link) (func() (*R, error), error) {
 			var conn reportConn = l.conn
 			if i < len(sources)-1 {
 				conn = l.movable()

@@ -62,7 +62,7 @@ func (c *Client) change(ctx context.Context, ask callFunc) error {
 // repeat is change for requests that are harmless when done twice. It also tries again if the last
 // try may have taken effect.
 func (c *Client) repeat(ctx context.Context, ask callFunc) error {
-	return c.ask(ctx, false, ask.watched(false), tryTimeout, isNotFinal)
+	return c.ask(ctx, false, ask.inOneCluster().watched(false), tryTimeout, isNotFinal)
 }
 
 // await asks the leader for something that takes long and may be asked for again. One try may use
@@ -111,15 +111,15 @@ func (c *Client) ask(ctx context.Context, stale bool, ask attempt, try func(time
 
 // askOne makes one try at one member.
 func (c *Client) askOne(ctx context.Context, endpoint string, stale bool, ask attempt, within time.Duration) *failure {
-	l, err := c.links.get(endpoint)
-	if err != nil {
-		return failureHere(endpoint, err)
+	l, f := c.linkIn(c.boundTo(ctx), endpoint)
+	if f != nil {
+		return f
 	}
 	began := time.Now()
-	var f *failure
-	if err = ask(ctx, l, within); err != nil {
+	if err := ask(ctx, l, within); err != nil {
 		f = failureOf(ctx, endpoint, err)
 	}
+	c.noteTry(l, f)
 	if f == nil || f.fromMember {
 		l.watchdog(stale).heard(time.Since(began))
 	}

@@ -10,7 +10,6 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/ballastdb/ballast/internal/clusterpin"
 	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -29,6 +28,7 @@ const (
 // scout, or for a fallback that is out of reach.
 type scout struct {
 	links   *links
+	mover   *mover
 	closing context.Context
 	started atomic.Bool
 	// refused: a member has refused the credentials in the last round.
@@ -39,7 +39,8 @@ type scout struct {
 	// members are the voters' client addresses. They stay empty unless an endpoint is a member's
 	// own address, so that calls never bypass a load balancer or a tunnel.
 	members []string
-	pin     clusterpin.Pin
+	// home is the cluster of those members.
+	home *home
 }
 
 // sighting is a member's answer to a scout.
@@ -76,7 +77,7 @@ func (s *scout) run() {
 		switch {
 		case s.refused.Load():
 			due = nil
-		case len(s.members) == 0: // an answer would change nothing for the calls
+		case len(s.members) == 0 && s.home == s.links.home.Load(): // an answer would change nothing for the calls
 			doubts = nil
 		}
 		select {
@@ -103,6 +104,9 @@ func (s *scout) others() []string {
 func (s *scout) round() (err error) {
 	ctx, cancel := context.WithTimeout(s.closing, scoutTimeout)
 	defer cancel()
+	if h := s.links.home.Load(); h != s.home {
+		s.home, s.members = h, nil
+	}
 	d := s.links.directory
 	seeds := d.seedsFromCurrent()
 	others := s.others()
@@ -130,6 +134,8 @@ func (s *scout) round() (err error) {
 			open--
 			hasLeader := seen.status.GetLeader() != ""
 			switch isSeed := slices.Contains(seeds, seen.address); {
+			case seen.err == nil && !s.home.admits(pinOf(seen.status)):
+				s.mover.suspect(s.home, seen.address)
 			case isSeed && seen.err != nil:
 				err = seen.err
 			case isSeed && hasLeader:
@@ -142,7 +148,7 @@ func (s *scout) round() (err error) {
 				if slices.ContainsFunc(seeds, seen.lists) {
 					s.learn(seen)
 				}
-			case seen.lists(seen.address) && pinOf(seen.status).Admits(s.pin.String()) && (hasLeader || !seedAnswered):
+			case seen.lists(seen.address) && (hasLeader || !seedAnswered):
 				d.admitFallback(seen.address)
 				if hasLeader {
 					s.learn(seen)
@@ -169,17 +175,18 @@ func (s *scout) ask(ctx context.Context, address string) sighting {
 
 // learn replaces what the scout knows by a member's answer.
 func (s *scout) learn(seen sighting) {
-	s.members, s.pin = nil, pinOf(seen.status)
-	if !seen.lists(seen.address) && !slices.ContainsFunc(s.links.directory.seeds, seen.lists) {
-		s.links.directory.setPin("")
-		return
-	}
+	var voters []string
 	for _, m := range seen.status.GetMembers() {
 		if m.GetRole() == ballastv1.Role_ROLE_VOTER && m.GetClientAddress() != "" {
-			s.members = append(s.members, m.GetClientAddress())
+			voters = append(voters, m.GetClientAddress())
 		}
 	}
-	s.links.directory.setPin(s.pin.String())
+	s.home.learn(pinOf(seen.status))
+	s.home.voters.Store(&voters)
+	s.members = nil
+	if seen.lists(seen.address) || slices.ContainsFunc(s.links.directory.seeds, seen.lists) {
+		s.members = voters
+	}
 }
 
 // lists reports whether the answer has a member with this client address.
@@ -187,8 +194,4 @@ func (seen sighting) lists(address string) bool {
 	return slices.ContainsFunc(seen.status.GetMembers(), func(m *ballastv1.Member) bool {
 		return strings.EqualFold(m.GetClientAddress(), address)
 	})
-}
-
-func pinOf(s *ballastv1.StatusResponse) clusterpin.Pin {
-	return clusterpin.Pin{ClusterID: s.GetClusterId(), Epoch: s.GetRecoveryEpoch()}
 }

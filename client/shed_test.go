@@ -97,7 +97,7 @@ func (m *modelLeader) connect(t *testing.T, options ...Option) *Client {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	m.ctx, m.answers = ctx, make(chan response, 100)
-	l := &link{endpoint: endpoint, cancel: cancel, forLeader: &watchdog{}}
+	l := &link{endpoint: endpoint, cancel: cancel, forLeader: &watchdog{}, conn: callerConn{home: c.home()}}
 	l.forLeader.running.Store(true)
 	l.lane = newLane(endpoint, func(context.Context) (submitStream, error) { return m, nil }, c.clock, c.config.logger)
 	c.links.byRoute[l.route] = l

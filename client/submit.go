@@ -111,9 +111,15 @@ func (c *Client) submit(ctx context.Context, operations []byte, count int, p pri
 	var way retryState
 	var stalled stalledTries
 	var f *failure
+	bound := c.boundTo(ctx)
 	for alone := false; ; {
-		endpoint := c.directory.leader()
-		results, f = c.try(ctx, endpoint, operations, count, p, alone, deadline, &stalled)
+		var l *link
+		if l, f = c.linkIn(bound, c.directory.leader()); f == nil {
+			results, f = c.try(ctx, l, operations, count, p, alone, deadline, &stalled)
+			if f != nil && (f.maybe || f.stalled) { // no other cluster may get the operations
+				bound = l.conn.home
+			}
+		}
 		if f == nil {
 			c.scout.start()
 			stalled.end(track)
@@ -149,13 +155,9 @@ func (c *Client) submit(ctx context.Context, operations []byte, count int, p pri
 // try sends operations to one member and waits for the answer, while the member makes progress. If
 // the member has the operations from a stalled try, they are not sent again.
 func (c *Client) try(
-	ctx context.Context, endpoint string, operations []byte, count int, p priority, alone bool, deadline time.Time, stalled *stalledTries,
+	ctx context.Context, link *link, operations []byte, count int, p priority, alone bool, deadline time.Time, stalled *stalledTries,
 ) ([]*ballastv1.Result, *failure) {
-	link, err := c.links.get(endpoint)
-	if err != nil {
-		return nil, failureHere(endpoint, err)
-	}
-	now := time.Now()
+	endpoint, now := link.endpoint, time.Now()
 	left := deadline.Sub(now)
 	if left <= 0 || ctx.Err() != nil {
 		return nil, notSent(endpoint, codes.DeadlineExceeded, "the deadline passed before the request could be sent", context.Cause(ctx))
@@ -171,6 +173,7 @@ func (c *Client) try(
 		a = link.lane.ask(ctx, cl)
 	}
 	link.forLeader.end()
+	c.noteTry(link, a.failure)
 	if a.failure == nil {
 		cl.reuse()
 		return a.open(endpoint)

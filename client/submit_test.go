@@ -17,6 +17,22 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
+// The step's charge waits in the directory, and is booked later. So Close must not say "not done".
+func TestAMetersPendingChargeIsNeverNotDone(t *testing.T) {
+	c, _, members := startTest(t, 1, 1, client.WithChargesDir(t.TempDir()))
+	_, err := c.Credit(t.Context(), "alice", 10)
+	wantErr(t, err, nil)
+	meter, err := c.OpenMeter(t.Context(), "alice", 10)
+	wantErr(t, errors.Join(err, meter.Add(t.Context(), 1)), nil)
+	members[0].play(func(e *exchange) error {
+		e.notDone(codes.Unauthenticated, 0)
+		return nil
+	})
+	if err := meter.Close(); errors.Is(err, client.ErrNotDone) || !errors.Is(err, client.ErrUnknownOutcome) {
+		t.Errorf("got %v, want an unknown outcome", err)
+	}
+}
+
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 func within(t *testing.T, d time.Duration) context.Context {

@@ -155,6 +155,7 @@ func (w *watchSession) from(
 	started()
 	if err == nil {
 		l.forAny.heard(time.Since(began))
+		w.client.noteTry(l, nil)
 		w.client.scout.start()
 	}
 	for yielded := (time.Time{}); err == nil; r, err = w.next(l.forAny, stream, cancel) {
@@ -173,6 +174,7 @@ func (w *watchSession) from(
 		stuck.Reset(silence)
 	}
 	f = failureOf(ctx, endpoint, causeIfMoved(ctx, err))
+	w.client.noteTry(l, f)
 	if cause := context.Cause(ctx); cause != nil && !f.fromMember && !f.moved() {
 		f.message, f.cause = cause.Error(), cause
 	}

@@ -14,11 +14,17 @@ import (
 
 // RefuseOtherClusters returns the options with which a server refuses calls that are meant for
 // another cluster. They must come before the check of access, whose refusal would end the caller's
-// search. Status is always answered, because it names the cluster.
+// search. Status is always answered, because it names the cluster. The answer to a call without a
+// pin has the member's own, so that a new caller needs no request to learn it.
 func RefuseOtherClusters(own clusterpin.Pin) []grpc.ServerOption {
+	header := metadata.Pairs(clusterpin.Header, own.String())
 	check := func(ctx context.Context, method string) error {
 		pins := metadata.ValueFromIncomingContext(ctx, clusterpin.Header)
-		if len(pins) == 0 || own.Admits(pins[0]) || method == ballastv1.OperatorService_Status_FullMethodName {
+		if len(pins) == 0 {
+			_ = grpc.SetHeader(ctx, header) // it fails only if the call has ended
+			return nil
+		}
+		if own.Admits(pins[0]) || method == ballastv1.OperatorService_Status_FullMethodName {
 			return nil
 		}
 		return outcome.NotDone(codes.Unavailable, clusterpin.Refusal)
