@@ -32,7 +32,6 @@ EXCEPTIONS = {
     "NotDone": ("Ballast", "Nothing of this call took effect. An earlier call with the same id may have."),
     "UnknownOutcome": ("Ballast", "The change may have taken effect, or may yet. Call again with the same id."),
     "InvalidSignature": ("Ballast", "A webhook is not signed with your secret. Answer 401."),
-    "UnroundedCost": ("Ballast", "A cost has too many decimals. Its whole units are booked: do not charge again."),
     "InvalidRequest": ("NotDone", "The request is wrong, and the problem's field says where."),
     "Authentication": ("NotDone", "The token is missing, wrong, expired or revoked."),
     "PermissionDenied": ("NotDone", "The token's role or ledgers do not allow the call."),

@@ -12,13 +12,11 @@ import io.github.ballastdb.exception.PendingChargeException;
 import io.github.ballastdb.exception.SupersededException;
 import io.github.ballastdb.exception.TooEarlyException;
 import io.github.ballastdb.exception.UnknownOutcomeException;
-import io.github.ballastdb.exception.UnroundedCostException;
 import io.github.ballastdb.model.AppliedCharge;
 import io.github.ballastdb.param.CreateChargeParams;
 import io.github.ballastdb.param.CreateHoldParams;
 import io.github.ballastdb.param.Operation;
 import java.math.BigDecimal;
-import java.math.RoundingMode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -29,7 +27,6 @@ import java.util.function.Supplier;
 
 /** A client of one cluster. Make one, and share it among threads. */
 public class Ballast extends Routes {
-  private static final int NO_GRANTS_VERSION = 13;
   private static final Duration HOLD_TIMEOUT = Duration.ofMinutes(1);
 
   Ballast(Transport transport) {
@@ -69,14 +66,6 @@ public class Ballast extends Routes {
     var params = given.toBuilder().setId(id).setTimeout(timeout).build();
     long deadline = transport.deadline().getAsLong();
     Ballast opening = until(() -> deadline);
-    // Cluster version 12 would let the work run, and then refuse its charge.
-    if (Boolean.TRUE.equals(given.getNoGrants())
-        && opening.getOperation(newId()).getClusterVersion() < NO_GRANTS_VERSION) {
-      String detail =
-          "Charging a hold with no_grants needs cluster version 13. "
-              + "Run ballast cluster raise-version, or use createHold and captureHold.";
-      throw new NotDoneException(Json.problem("not_implemented", id, detail), null);
-    }
     if (opening.createHold(params).getReplayed()) {
       try {
         Hold.extend(opening, params); // this is refused if the hold has ended since
@@ -84,7 +73,7 @@ public class Ballast extends Routes {
         throw Tries.unknown(id, e); // the exception speaks only of the extension
       }
     }
-    return new Hold(this, params);
+    return new Hold(in(transport.members().home()), params);
   }
 
   /**
@@ -92,8 +81,8 @@ public class Ballast extends Routes {
    * stated debt limit has left uncharged.
    *
    * @throws PendingChargeException if the cluster has not decided, so that you must repeat it
-   * @throws UnroundedCostException if the cost has more decimal places than the ledger, after its
-   *     whole units are booked
+   * @throws InvalidRequestException if the cost has more decimal places than the ledger, for
+   *     example. Nothing is booked, so correct the charge, and call again
    */
   @Override
   public AppliedCharge createCharge(CreateChargeParams given) {
@@ -128,33 +117,11 @@ public class Ballast extends Routes {
       if (e.getMessage().contains("issued_at: want at most")) { // it is over an hour too early
         throw pending(charge, e);
       }
-      throw "amount".equals(e.getProblem().getField()) ? bookWholeUnits(charge, e) : e;
+      throw e;
     } catch (NotDoneException | UnknownOutcomeException | TooEarlyException e) {
-      throw pending(charge, e);
+      // A pending charge would be repeated, and so reach the cluster that has replaced its own.
+      throw Tries.CLUSTER_GONE.equals(e.getCode()) ? e : pending(charge, e);
     }
-  }
-
-  /**
-   * Books what the ledger can count of a cost, and returns the exception for the rest. That must be
-   * no NotDoneException, after which callers charge again.
-   */
-  private BallastException bookWholeUnits(CreateChargeParams charge, BallastException invalid) {
-    int scale;
-    try {
-      scale = (int) getAccount(charge.getAccount()).getScale();
-    } catch (NotDoneException | UnknownOutcomeException e) {
-      return pending(charge, e);
-    }
-    BigDecimal whole = charge.getAmount().setScale(scale, RoundingMode.FLOOR);
-    if (whole.signum() < 0 || whole.compareTo(charge.getAmount()) == 0) {
-      return invalid;
-    }
-    BigDecimal booked = createCharge(charge.toBuilder().setAmount(whole).build()).getAmount();
-    String detail =
-        "The cost %s has more decimal places than the ledger, and %s was charged. "
-            + "Round your costs with setScale. Do not charge this job again.";
-    detail = detail.formatted(charge.getAmount().toPlainString(), booked.toPlainString());
-    return new UnroundedCostException(Json.problem("unrounded_cost", charge.getId(), detail), null);
   }
 
   /** The refusal too_early is final, so this makes a new attempt once the id's time has come. */
@@ -185,7 +152,13 @@ public class Ballast extends Routes {
   }
 
   private Ballast until(LongSupplier deadline) {
-    return new Ballast(new Transport(transport.members(), deadline, transport.hook()));
+    return new Ballast(
+        new Transport(transport.members(), deadline, transport.hook(), transport.home()));
+  }
+
+  private Ballast in(Home home) {
+    return new Ballast(
+        new Transport(transport.members(), transport.deadline(), transport.hook(), home));
   }
 
   private static BallastException pending(CreateChargeParams charge, BallastException cause) {

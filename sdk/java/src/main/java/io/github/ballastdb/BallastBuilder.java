@@ -22,8 +22,10 @@ public final class BallastBuilder {
           + "If a service mesh encrypts the traffic, call setAllowPlaintext(true), "
           + "or set BALLAST_ALLOW_PLAINTEXT=1.";
 
-  private String url =
-      variable("BALLAST_URL", "http://127.0.0.1:7431,http://127.0.0.1:7432,http://127.0.0.1:7433");
+  static final String DEV_URLS =
+      "http://127.0.0.1:7431,http://127.0.0.1:7432,http://127.0.0.1:7433";
+
+  private String url = variable("BALLAST_URL", DEV_URLS);
   private String ca = variable("BALLAST_CA", "");
   private String token = variable("BALLAST_TOKEN", "");
   private String tokenFile = variable("BALLAST_TOKEN_FILE", "");
@@ -105,7 +107,7 @@ public final class BallastBuilder {
         require(!member.isUnprotected(), EXPOSED_TOKEN.formatted(member.host()));
       }
     }
-    return new Ballast(new Transport(members, Ballast.after(timeout), hook));
+    return new Ballast(new Transport(members, Ballast.after(timeout), hook, null));
   }
 
   private static SSLContext trusting(String file) {

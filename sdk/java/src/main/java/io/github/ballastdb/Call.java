@@ -42,8 +42,13 @@ record Call(Members members, Route route, long deadline, long timeout) {
     // Only its own answer names the leased top-ups, so a lease is not resent early.
     int resends = route.name().equals("leaseTopUps") ? Watchdog.MOST_RESENDS : 0;
     long pause = FIRST_PAUSE_MS;
-    while (!open.isEmpty() && members.admit(route, lastTry())) {
-      var exchange = new Exchange(members.current());
+    while (true) {
+      Home home = members.home();
+      open.removeIf(one -> !one.mayGoTo(home));
+      if (open.isEmpty() || !members.admit(route, lastTry())) {
+        return null;
+      }
+      var exchange = new Exchange(members.current(), home);
       long jittered = ThreadLocalRandom.current().nextLong(pause / 2, pause);
       try {
         var requests = open.stream().map(one -> one.request).toList();
@@ -70,11 +75,10 @@ record Call(Members members, Route route, long deadline, long timeout) {
       } else if (open.stream().anyMatch(one -> one.failure != null)) {
         members.leave(exchange.member);
         if (now() + jittered >= lastTry() || !Threads.sleep(jittered)) {
-          break;
+          return null;
         }
         pause = min(2 * pause, LONGEST_PAUSE_MS);
       }
     }
-    return null;
   }
 }

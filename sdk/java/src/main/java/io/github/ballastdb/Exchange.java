@@ -25,6 +25,7 @@ final class Exchange {
   }
 
   final Member member;
+  private final Home home;
   int status;
   List<Answer> answers;
   long silentMembers;
@@ -32,8 +33,10 @@ final class Exchange {
   private BufferedReader lines;
   private final CompletableFuture<Void> aborted = new CompletableFuture<>();
 
-  Exchange(Member member) {
+  /** The request names that home's cluster, and any other cluster refuses it. */
+  Exchange(Member member, Home home) {
     this.member = member;
+    this.home = home;
   }
 
   Exchange send(Route.Request request) throws IOException, InterruptedException {
@@ -45,7 +48,7 @@ final class Exchange {
    */
   Exchange send(Route.Request request, int count) throws IOException, InterruptedException {
     final long begun = now();
-    var response = member.send(request);
+    var response = member.send(request, home);
     aborted.thenRun(() -> Threads.POOL.submit(() -> close(response.body())));
     status = response.statusCode();
     boolean replayed = response.headers().firstValue("Idempotent-Replayed").isPresent();

@@ -29,10 +29,15 @@ final class Fallbacks {
 
   final List<Member> given;
   final String givenUrls;
+  private final Mover mover;
   private final HttpClient http;
   private final Supplier<String> token;
   private volatile List<Member> learned = List.of();
+  // Members that calls must not use, because they would bypass a balancer. The mover asks them.
+  private volatile List<Member> voters = List.of();
+  private volatile Home home = new Home(null);
   private volatile Member inUse;
+  private String namedVoters;
   private String named;
   private Future<?> check;
 
@@ -43,6 +48,7 @@ final class Fallbacks {
   Fallbacks(Stream<String> urls, HttpClient http, Supplier<String> token) {
     this.http = http;
     this.token = token;
+    mover = new Mover(this, http);
     given = urls.map(url -> new Member(url, http, token, this)).toList();
     givenUrls = given.stream().map(m -> URI.create(m.url).toASCIIString()).collect(joining(","));
   }
@@ -56,8 +62,40 @@ final class Fallbacks {
     return learned.isEmpty();
   }
 
+  Home home() {
+    return home;
+  }
+
+  Stream<Member> known() {
+    return Stream.of(given, learned, voters).flatMap(List::stream);
+  }
+
+  /** Forgets a cluster that is gone. It returns false if the client has left it already. */
+  synchronized boolean move(Home from, Home.Pin to) {
+    if (home != from) {
+      return false;
+    }
+    home = new Home(to);
+    learned = List.of();
+    voters = List.of();
+    inUse = null;
+    named = null;
+    namedVoters = null;
+    return true;
+  }
+
   /** Learns from an answer. It throws if the server at a fallback does not know that URL. */
-  synchronized void note(Member member, HttpResponse<InputStream> response) throws IOException {
+  synchronized void note(Member member, Home sentFor, HttpResponse<InputStream> response)
+      throws IOException {
+    Home.Pin pin = Home.Pin.parse(response.headers().firstValue(Home.HEADER).orElse(null));
+    if (sentFor != home) {
+      return;
+    } else if (pin != null && !home.admits(pin)) {
+      mover.suspect(home, member);
+      return;
+    } else if (pin != null && response.statusCode() < 500 && response.statusCode() != 401) {
+      home.learn(pin);
+    }
     String urls = response.headers().firstValue("Ballast-Other-Members").orElse(null);
     if (response.statusCode() == 404 && urls == null && !given.contains(member)) {
       response.body().close();
@@ -72,19 +110,27 @@ final class Fallbacks {
     }
     if (urls == null || !urls.equals(named)) {
       named = urls;
-      String scheme = member.url.substring(0, member.url.indexOf('/'));
-      learned =
-          Stream.ofNullable(urls)
-              .flatMap(text -> Stream.of(text.split(",")))
-              .filter(url -> url.startsWith(scheme) && Member.isValid(url))
-              .map(this::memberAt)
-              .filter(one -> !one.isUnprotected())
-              .toList();
+      learned = membersAt(urls, member);
+    }
+    String voterUrls = response.headers().firstValue("Ballast-Voters").orElse(null);
+    if (voterUrls != null && !voterUrls.equals(namedVoters)) {
+      namedVoters = voterUrls;
+      voters = membersAt(voterUrls, member);
     }
     if (given.contains(member)) {
       inUse = null;
     }
     checkLater();
+  }
+
+  private List<Member> membersAt(String urls, Member namedBy) {
+    String scheme = namedBy.url.substring(0, namedBy.url.indexOf('/'));
+    return Stream.ofNullable(urls)
+        .flatMap(text -> Stream.of(text.split(",")))
+        .filter(url -> url.startsWith(scheme) && Member.isValid(url))
+        .map(this::memberAt)
+        .filter(one -> !one.isUnprotected())
+        .toList();
   }
 
   private Member memberAt(String url) {

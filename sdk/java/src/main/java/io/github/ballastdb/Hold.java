@@ -53,13 +53,18 @@ public class Hold implements AutoCloseable {
   public AppliedCharge charge(BigDecimal cost, Consumer<CreateChargeParams.Builder> change) {
     var charge = withDetails(CreateChargeParams.builder(params.getAccount(), cost));
     change.accept(charge);
-    ended.complete(null);
     boolean neededVoid = needsVoid.getAndSet(false);
+    boolean staysOpen = false;
     try {
       return despiteInterrupt(() -> ballast.createCharge(charge.setHold(getId()).build()));
     } catch (RefusedException | InvalidRequestException e) {
       needsVoid.set(neededVoid);
+      staysOpen = e instanceof InvalidRequestException; // for the corrected charge
       throw e;
+    } finally {
+      if (!staysOpen) {
+        ended.complete(null);
+      }
     }
   }
 
@@ -92,7 +97,7 @@ public class Hold implements AutoCloseable {
     ended.thenRun(() -> timer.cancel(false));
   }
 
-  /** Returns false if the change is refused, because the hold has ended. */
+  /** Returns false if the hold has ended, or if its cluster is gone. */
   private boolean tryTo(String done, Runnable change) {
     try {
       change.run();
@@ -100,6 +105,7 @@ public class Hold implements AutoCloseable {
       return false;
     } catch (BallastException e) {
       LOG.log(WARNING, "The hold {0} could not be {1}, and may expire: {2}", getId(), done, e);
+      return !Tries.CLUSTER_GONE.equals(e.getCode());
     }
     return true;
   }

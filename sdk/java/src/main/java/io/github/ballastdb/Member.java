@@ -70,10 +70,15 @@ final class Member {
     return url.startsWith("http:") && !host().matches("(?i)localhost|127(\\.\\d+){3}|\\[::1]");
   }
 
-  HttpResponse<InputStream> send(Route.Request request) throws IOException, InterruptedException {
+  HttpResponse<InputStream> send(Route.Request request, Home home)
+      throws IOException, InterruptedException {
     var builder = HttpRequest.newBuilder(URI.create(url + request.target()));
     request.headers().forEach(builder::header);
     builder.header("Ballast-Given-Urls", fallbacks.givenUrls);
+    Home.Pin pin = home.pin();
+    if (pin != null) {
+      builder.header(Home.HEADER, pin.toString());
+    }
     String secret = token.get();
     if (!secret.isEmpty()) {
       builder.header("Authorization", "Bearer " + secret);
@@ -85,7 +90,7 @@ final class Member {
       builder.timeout(Duration.ofSeconds(12));
     }
     var response = http.send(builder.build(), HttpResponse.BodyHandlers.ofInputStream());
-    fallbacks.note(this, response);
+    fallbacks.note(this, home, response);
     return response;
   }
 
@@ -120,7 +125,7 @@ final class Member {
     Threads.POOL.submit(
         () -> {
           try {
-            Exchange answer = new Exchange(this).send(PROBE);
+            Exchange answer = new Exchange(this, fallbacks.home()).send(PROBE);
             return Threads.TIMER.schedule(
                 () -> noteProbe(sentAt, answer), GRACE_MS, TimeUnit.MILLISECONDS);
           } finally {

@@ -60,6 +60,10 @@ record Members(
     return fallbacks.given;
   }
 
+  Home home() {
+    return fallbacks.home();
+  }
+
   Member current() {
     return Objects.requireNonNullElse(fallbacks.inUse(), all().get(index.get()));
   }

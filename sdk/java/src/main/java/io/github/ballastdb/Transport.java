@@ -10,8 +10,11 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/** Makes the calls of the generated methods. It asks for a deadline when a call begins. */
-record Transport(Members members, LongSupplier deadline, AroundCall hook) {
+/**
+ * Makes the calls of the generated methods. It asks for a deadline when a call begins. Unless the
+ * home is null, the calls go to no other cluster.
+ */
+record Transport(Members members, LongSupplier deadline, AroundCall hook, Home home) {
   private static final System.Logger LOG = System.getLogger("io.github.ballastdb");
 
   <T> T call(Route route, Map<String, Object> fields, Class<T> type) {
@@ -20,9 +23,15 @@ record Transport(Members members, LongSupplier deadline, AroundCall hook) {
     var call = new Call(members, route, deadline.getAsLong());
     String owner = route.name().equals("getAccount") ? "id" : "debit_account";
     String account = (String) fields.getOrDefault("account", fields.get(owner));
-    var last = inHook(route, id, account, () -> call.run(new Tries(route, id, fields)));
+    var last = inHook(route, id, account, () -> call.run(tries(route, id, fields)));
     logWarnings(account, last.body.getAsJsonObject("effect"));
     return Json.GSON.fromJson(last.body, type);
+  }
+
+  private Tries tries(Route route, String id, Map<String, Object> fields) {
+    var tries = new Tries(route, id, fields);
+    tries.begunIn = home;
+    return tries;
   }
 
   private static void logWarnings(String account, JsonObject effect) {

@@ -20,6 +20,8 @@ final class Tries {
   /** This option makes a new attempt only if all earlier attempts were too early. */
   static final String RETRY_EARLY = "retry_early";
 
+  static final String CLUSTER_GONE = "cluster_gone";
+
   private static final Set<String> FINAL = Set.of("invalid", "conflict", "superseded", "too_old");
 
   final String id;
@@ -27,6 +29,9 @@ final class Tries {
   Route.Request request;
   // Why the request must be sent again. It is null before the first try of an attempt.
   Exception failure;
+  // The cluster of the work that the request belongs to, or null.
+  Home begunIn;
+  private Home sentTo;
   private final Route route;
   private final boolean retryEarly;
   private boolean retryRefused;
@@ -45,6 +50,22 @@ final class Tries {
 
   boolean hasEnded() {
     return success != null || error != null;
+  }
+
+  /**
+   * Ends the request if its work has begun in another cluster, or if a try may have arrived there.
+   */
+  boolean mayGoTo(Home home) {
+    if (begunIn != null && begunIn != home || inDoubt && sentTo != home) {
+      String detail =
+          "This work began in a cluster that is gone, and another cluster has its URLs. "
+              + "See docs/guides/libraries.md#another-cluster-at-an-address.";
+      var gone = new NotDoneException(Json.problem(CLUSTER_GONE, id, detail), null);
+      error = inDoubt ? unknown(id, gone) : gone;
+      return false;
+    }
+    sentTo = home;
+    return true;
   }
 
   /** Returns the body of the success, or else throws. */

@@ -10,7 +10,6 @@ import io.github.ballastdb.exception.InsufficientFundsException;
 import io.github.ballastdb.exception.InvalidRequestException;
 import io.github.ballastdb.exception.NotDoneException;
 import io.github.ballastdb.exception.UnknownAccountException;
-import io.github.ballastdb.exception.UnroundedCostException;
 import io.github.ballastdb.exception.VelocityExceededException;
 import io.github.ballastdb.model.Account;
 import io.github.ballastdb.model.WatchAnswer;
@@ -283,25 +282,31 @@ class ClusterTest {
   }
 
   @Test
-  void costWithTooManyDecimalsThrowsAfterItsWholeUnitsAreBooked() {
+  void costWithTooManyDecimalsBooksNothing() {
     var cost = new BigDecimal("0.409");
     try (Hold hold = ballast.hold(account, ONE)) {
-      for (int i = 0; i < 2; i++) { // the second is a repeat
-        var error = assertThrows(UnroundedCostException.class, () -> hold.charge(cost));
-        assertTrue(error.getMessage().contains("0.40 was charged"), error.getMessage());
-        assertFalse(NotDoneException.class.isInstance(error), "callers would charge again");
-      }
+      assertThrows(InvalidRequestException.class, () -> hold.charge(cost));
+      assertAvailable("9.00");
+      hold.charge(new BigDecimal("0.41"));
     }
-    assertAvailable("9.60");
-    assertThrows(UnroundedCostException.class, () -> ballast.createCharge(account, cost));
-    assertAvailable("9.20");
+    assertThrows(InvalidRequestException.class, () -> ballast.createCharge(account, cost));
     var charge = Operation.charge(CreateChargeParams.builder(account, cost).build());
-    assertEquals(List.of("unrounded_cost"), BatchTest.codes(ballast.submitBatch(List.of(charge))));
-    assertAvailable("8.80");
-    try (Hold hold = ballast.hold(account, ONE)) {
-      assertThrows(UnroundedCostException.class, () -> hold.charge(new BigDecimal("0.004")));
-    }
-    assertAvailable("8.80");
+    assertEquals(List.of("invalid"), BatchTest.codes(ballast.submitBatch(List.of(charge))));
+    assertAvailable("9.59");
+  }
+
+  @Test
+  void halfOfAnEmojiIsRefusedOnlyInIdsAndNames() {
+    String half = "😀".substring(0, 1);
+    var charge = CreateChargeParams.builder(account, ONE);
+    assertThrows(IllegalArgumentException.class, () -> charge.setId("job" + half));
+    assertThrows(IllegalArgumentException.class, () -> ballast.getAccount(account + half));
+    var labels = SetLabelsParams.builder(account);
+    assertThrows(IllegalArgumentException.class, () -> labels.setLabels(Map.of(half, "a")));
+    ballast.setLabels(labels.setLabels(Map.of("name", half)).build());
+    ballast.createCharge(charge.setReference("😀" + half).build());
+    String stored = ballast.getStatement(account).iterator().next().getReference();
+    assertEquals("😀" + Character.toString(0xfffd), stored);
   }
 
   @Test

@@ -53,6 +53,7 @@ final class Driver {
       @SerializedName("page_size") int pageSize,
       String until,
       String job,
+      boolean escapes,
       String hold,
       String code,
       @SerializedName("no_grants") Boolean noGrants,
@@ -91,6 +92,7 @@ final class Driver {
       answer.putAll(Map.of("outcome", outcomeOf(e), "error", nameOf(e), "message", e.toString()));
       if (e instanceof BallastException failure) {
         answer.put("id", failure.getId());
+        answer.put("pending", e instanceof PendingChargeException);
         answer.put("asked", failure.getProblem().getAsked());
         answer.put("available", failure.getProblem().getAvailable());
       }
@@ -112,9 +114,15 @@ final class Driver {
         yield Map.of();
       }
       case "finish" -> {
-        try (Hold hold = jobs.get(line.job)) {
-          yield charge(line, () -> hold.charge(line.amount));
+        Hold hold = jobs.get(line.job);
+        if (line.escapes) {
+          try (hold) {
+            yield Map.of("uncharged", hold.charge(line.amount).getUncharged());
+          }
         }
+        var charged = charge(line, () -> hold.charge(line.amount)); // an error keeps the block open
+        hold.close();
+        yield charged;
       }
       case "charge" -> {
         var params = with(line, CreateChargeParams.builder(account, line.amount)).build();

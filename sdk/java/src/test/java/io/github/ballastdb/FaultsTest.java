@@ -56,7 +56,7 @@ class FaultsTest {
         "/",
         exchange -> {
           String request = new String(exchange.getRequestBody().readAllBytes(), UTF_8);
-          String body = "{'cluster_version': 10, 'entry': {'kind': 'newer', 'newer': [{}]}}";
+          String body = "{'entry': {'kind': 'newer', 'newer': [{}]}}";
           if (exchange.getRequestHeaders().containsKey("Ballast-Probe")) {
             exchange.getResponseHeaders().set("Ballast-Silent-Members", "" + silentMembers);
             probes.release();
@@ -90,7 +90,7 @@ class FaultsTest {
    */
   private static void await(String... urls) throws Exchange.NoAnswer {
     Members members = client(urls).transport.members();
-    var exchange = new Exchange(members.current());
+    var exchange = new Exchange(members.current(), members.home());
     var request = new Route.Request(Route.BATCH, "{}", Map.of());
     new Watchdog(members, exchange, 0, 0).await(() -> exchange.send(request), Long.MAX_VALUE);
   }

@@ -136,7 +136,7 @@ class OverloadTest {
   void backlogPausesForBusyMember() throws Exception {
     var route = new Route("debit", Route.Kind.OPERATION, "/v1/debits");
     Future<?> waiting = enqueue(members.requests(), () -> members.admit(route, Long.MAX_VALUE));
-    var busy = new Exchange(members.current());
+    var busy = new Exchange(members.current(), members.home());
     busy.status = 429;
     busy.body = new JsonObject();
     busy.body.addProperty("code", "busy");
@@ -149,7 +149,7 @@ class OverloadTest {
   @Test
   void eachMemberGetsOneOpenProbe() {
     Members two = Ballast.builder().setUrl(url, url).build().transport.members();
-    var exchange = new Exchange(two.current());
+    var exchange = new Exchange(two.current(), two.home());
     var request = new Route.Request("/v1/ledgers", null, Map.of());
     var watchdog = new Watchdog(two, exchange, 0, 0);
     assertThrows(

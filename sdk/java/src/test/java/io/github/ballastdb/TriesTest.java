@@ -52,6 +52,19 @@ class TriesTest {
   }
 
   @Test
+  void onlyRequestsThatWereNotDoneGoToAnotherCluster() {
+    for (int status : new int[] {503, 504}) {
+      Tries debit = tries("debit", false);
+      debit.mayGoTo(new Home(null));
+      var answer = new Exchange.Answer(status, false, new JsonObject());
+      answer.body().addProperty("code", status == 503 ? "unavailable" : "outcome_unknown");
+      debit.note(answer);
+      assertEquals(status == 503, debit.mayGoTo(new Home(null)));
+      assertEquals(answer.text("code"), errorOf(debit).getCode());
+    }
+  }
+
+  @Test
   void eachAttemptHasItsOwnDoubt() {
     Tries charge = tries("createCharge", true);
     var timeout = new Exchange.Answer(504, false, new JsonObject());
