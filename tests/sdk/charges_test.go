@@ -22,9 +22,11 @@ type story struct {
 	// env, or a directory, gives the story a worker of its own, with a directory.
 	env       []string
 	directory bool
-	// needsDecimals leaves it out for Go, which counts in minor units, and for Java, which has no
-	// option for rounding, and reports no loss.
-	needsDecimals bool
+	// needsDecimals leaves it out for Go, which counts in minor units. needsRounding leaves it out
+	// for Java too.
+	needsDecimals, needsRounding bool
+	// needsBlock leaves it out for Go, where a hold does not see the error that ends its function.
+	needsBlock bool
 	// needsCapture leaves it out for Go and Java, whose blocks end only with a charge.
 	needsCapture bool
 	// needsQueue leaves it out for Java, which has no meters and keeps no charges. So does env.
@@ -36,11 +38,11 @@ type story struct {
 }
 
 func (s story) suits(l library) bool {
-	if (s.needsDecimals || s.needsCapture) && (l.name == "go" || l.name == "java") {
-		return false
-	}
-	if l.name == "java" {
-		return !s.needsQueue && s.env == nil
+	switch l.name {
+	case "go":
+		return !s.needsDecimals && !s.needsRounding && !s.needsCapture && !s.needsBlock
+	case "java":
+		return !s.needsRounding && !s.needsCapture && !s.needsQueue && s.env == nil
 	}
 	return true
 }

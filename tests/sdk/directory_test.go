@@ -1,6 +1,7 @@
 package sdk
 
 import (
+	"context"
 	"crypto/sha256"
 	"fmt"
 	"os"
@@ -19,6 +20,16 @@ import (
 const storedCharge = `{"version":1,"id":"NAME","account":"NAME","amount":"0.40","hold":"made","details":{"reference":"chat-7"},` +
 	`"capture":{"reference":"chat-7","id":"NAME/charge","amount":"0.40"}}`
 
+// store writes storedCharge into a directory. Such a file has its origin as the first of two fields
+// with the name version, or has no origin.
+func store(t *testing.T, directory, id, account, url string) {
+	bill := strings.NewReplacer(`"account":"NAME"`, `"account":"`+account+`"`, "NAME", id).Replace(storedCharge)
+	if url != "" {
+		bill = fmt.Sprintf(`{"version":{"urls":[%q],"other_urls":[]},`, url) + bill[1:]
+	}
+	write(t, directory, fmt.Sprintf("%.16x.charge", sha256.Sum256([]byte(id))), bill)
+}
+
 func TestStoredChargesStayReadable(t *testing.T) {
 	t.Parallel()
 	all, s := libraries(t), openShop(t, testcluster.Options{Members: 1})
@@ -30,15 +41,13 @@ func TestStoredChargesStayReadable(t *testing.T) {
 		directory := t.TempDir()
 		worker := l.start(t, patience, append([]string{"BALLAST_CHARGES_DIR=" + directory}, s.env...)...)
 		must(t, worker.do(call{Call: "begin", Job: l.name, ID: l.name, Account: l.name, Amount: "0.50"}).is(done))
-		file := fmt.Sprintf("%.16x.charge", sha256.Sum256([]byte(l.name)))
-		write(t, directory, file, strings.ReplaceAll(storedCharge, "NAME", l.name))
+		store(t, directory, l.name, l.name, "http://"+s.cluster.Member(1).HTTPAddress)
 		s.awaitBalance(t, l.name, "0.60")
 		worker.kill(t)
 	}
 }
 
-// A file of version 1 has its origin as the first of two fields with the name version.
-func TestAStoredChargeKeepsItsOrigin(t *testing.T) {
+func TestAChargeWithoutAClusterGoesOnlyToItsAddresses(t *testing.T) {
 	t.Parallel()
 	all, s := libraries(t), openShop(t, testcluster.Options{Members: 1})
 	own := "http://" + s.cluster.Member(1).HTTPAddress
@@ -48,18 +57,17 @@ func TestAStoredChargeKeepsItsOrigin(t *testing.T) {
 		}
 		s.open(t, l.name, "usd", 1_00, 0)
 		directory := t.TempDir()
-		for id, urls := range map[string][2]string{l.name + "-own": {own, "http://other"}, l.name + "-foreign": {"http://other", own}} {
-			origin := fmt.Sprintf(`{"version":{"urls":[%q],"other_urls":[%q]},`, urls[0], urls[1])
-			bill := strings.NewReplacer(`"account":"NAME"`, `"account":"`+l.name+`"`, "NAME", id).Replace(storedCharge)
-			write(t, directory, fmt.Sprintf("%.16x.charge", sha256.Sum256([]byte(id))), origin+bill[1:])
+		for id, url := range map[string]string{"own": own, "foreign": "http://127.0.0.1:1", "unknown": ""} {
+			store(t, directory, l.name+"-"+id, l.name, url)
 		}
-		ageCharges(t, directory, 2)
+		ageCharges(t, directory, 3)
 		l.start(t, patience, append([]string{"BALLAST_CHARGES_DIR=" + directory}, s.env...)...).close(t)
-		ageCharges(t, directory, 1)
+		ageCharges(t, directory, 2)
 		s.awaitBalance(t, l.name, "0.60")
 	}
 }
 
+// The reader has another address, so only the cluster's id lets it send the charges.
 func TestPythonAndTypeScriptSendEachOthersCharges(t *testing.T) {
 	t.Parallel()
 	all := slices.DeleteFunc(libraries(t), func(l library) bool { return !l.speaksHTTP() })
@@ -67,17 +75,39 @@ func TestPythonAndTypeScriptSendEachOthersCharges(t *testing.T) {
 	for i, writer := range all {
 		s.open(t, writer.name, "usd", 1_00, 0)
 		directory := t.TempDir()
-		away := writer.start(t, 100*time.Millisecond, "BALLAST_CHARGES_DIR="+directory, "BALLAST_URL=http://"+freeAddress(t))
-		must(t, away.do(call{Call: "charge", Account: writer.name, Amount: "0.101", Rounding: "up"}).is(pending))
-		must(t, away.do(call{Call: "charge", Account: writer.name, Amount: "0.20"}).is(pending))
-		away.kill(t)
+		s.leaveCharges(t, writer, directory,
+			call{Account: writer.name, Amount: "0.101", Rounding: "up"}, call{Account: writer.name, Amount: "0.20"})
 		ageCharges(t, directory, 2)
-		all[(i+1)%len(all)].start(t, patience, append([]string{"BALLAST_CHARGES_DIR=" + directory}, s.env...)...).close(t)
+		all[(i+1)%len(all)].start(t, patience, append(s.throughTunnel(t), "BALLAST_CHARGES_DIR="+directory)...).close(t)
 		s.awaitBalance(t, writer.name, "0.69")
 	}
 }
 
-// A client creates its directory, and sends the charges in it to whichever cluster it addresses.
+// leaveCharges lets a worker reach the cluster, make charges in an outage, and die.
+func (s *shop) leaveCharges(t *testing.T, l library, directory string, charges ...call) {
+	t.Helper()
+	worker := l.start(t, time.Second, append([]string{"BALLAST_CHARGES_DIR=" + directory}, s.env...)...)
+	must(t, until(t, "the worker reaches the cluster", func(context.Context) error {
+		return worker.do(call{Call: "balance", Account: charges[0].Account}).is(done)
+	}))
+	s.killAll(t)
+	for _, charge := range charges {
+		charge.Call = "charge"
+		must(t, worker.do(charge).is(pending))
+	}
+	worker.kill(t)
+	must(t, s.cluster.StartAll())
+	_, err := s.operator.Account(t.Context(), charges[0].Account)
+	must(t, err)
+}
+
+// throughTunnel returns an environment with other addresses for a cluster of one.
+func (s *shop) throughTunnel(t *testing.T) []string {
+	url, endpoint := tunnel(t, s.cluster.Member(1))
+	return []string{"BALLAST_URL=" + url, "BALLAST_ENDPOINTS=" + endpoint}
+}
+
+// A client creates its directory, and sends its cluster's charges in it.
 func TestOurProgramsIgnoreTheDirectory(t *testing.T) {
 	t.Parallel()
 	directory := filepath.Join(t.TempDir(), "charges")
@@ -99,9 +129,8 @@ func TestOurProgramsIgnoreTheDirectory(t *testing.T) {
 	}
 }
 
-// TestAShortProgramSendsAChargeWithoutAnOrigin ends before the wait for other clients does, and
-// never closes its client.
-func TestAShortProgramSendsAChargeWithoutAnOrigin(t *testing.T) {
+// TestAShortProgramSendsAStoredCharge ends at once, and never closes its client.
+func TestAShortProgramSendsAStoredCharge(t *testing.T) {
 	t.Parallel()
 	all, s := libraries(t), openShop(t, testcluster.Options{Members: 1})
 	for _, l := range all {
@@ -111,8 +140,7 @@ func TestAShortProgramSendsAChargeWithoutAnOrigin(t *testing.T) {
 		t.Run(l.name, func(t *testing.T) {
 			s.open(t, l.name, "usd", 1_00, 0)
 			directory := t.TempDir()
-			file := fmt.Sprintf("%.16x.charge", sha256.Sum256([]byte(l.name)))
-			write(t, directory, file, strings.NewReplacer("NAME", l.name, `"made"`, `"none"`).Replace(storedCharge))
+			store(t, directory, l.name, l.name, "http://"+s.cluster.Member(1).HTTPAddress)
 			ageCharges(t, directory, 1)
 			l.start(t, patience, append([]string{"BALLAST_CHARGES_DIR=" + directory, "DRIVER_ENDS_UNCLOSED=1"}, s.env...)...).close(t)
 			ageCharges(t, directory, 0)
@@ -121,8 +149,8 @@ func TestAShortProgramSendsAChargeWithoutAnOrigin(t *testing.T) {
 	}
 }
 
-// TestTwoClustersShareADirectory restarts a program that has a client for each of two clusters, and
-// one directory. Both clusters have the account, so either would book the other's charges.
+// TestTwoClustersShareADirectory gives the services of two clusters one directory. Both clusters
+// have the account, so either would book the other's charges.
 func TestTwoClustersShareADirectory(t *testing.T) {
 	t.Parallel()
 	for _, l := range libraries(t) {
@@ -134,58 +162,49 @@ func TestTwoClustersShareADirectory(t *testing.T) {
 }
 
 func shareDirectory(t *testing.T, l library) {
-	const warning = "ive each cluster its own directory"
-	us, eu := openShop(t, testcluster.Options{Members: 1}), openShop(t, testcluster.Options{Members: 1})
+	options := testcluster.Options{Members: 1}
+	production, staging := openShop(t, options), openShop(t, options)
 	directory := t.TempDir()
-	start := func(timeout time.Duration, env ...[]string) *driver {
-		return l.start(t, timeout, append(slices.Concat(env...), "BALLAST_CHARGES_DIR="+directory)...)
+	// run starts and ends a service, and expects so many files afterwards.
+	run := func(env []string, files int) (log string) {
+		t.Helper()
+		log = l.start(t, patience, append([]string{"BALLAST_CHARGES_DIR=" + directory}, env...)...).close(t)
+		ageCharges(t, directory, files)
+		return log
 	}
-	for _, s := range []*shop{us, eu} {
-		s.open(t, "ann", "usd", 100_00, 0)
-		s.killAll(t)
-	}
+	production.open(t, "ann", "usd", 100_00, 0)
+	staging.open(t, "ann", "usd", 100_00, 0)
 
-	both := start(200*time.Millisecond, us.env, eu.asOther())
-	must(t, both.do(call{Call: "charge", ID: "job-1", Account: "ann", Amount: "1.00"}).is(pending))
-	must(t, both.do(call{Call: "charge", ID: "job-2", Account: "ann", Amount: "2.00"}).is(pending))
-	must(t, both.do(call{Call: "charge_other", ID: "job-1", Account: "ann", Amount: "40.00"}).is(pending))
-	if log := both.close(t); !strings.Contains(log, warning) {
-		t.Error("the program was not warned")
-	}
-	ageCharges(t, directory, 3)
-
-	t.Log("The program makes its clients on demand, and needs only that for eu.")
-	must(t, eu.cluster.StartAll())
-	eu.awaitBalance(t, "ann", "100.00")
-	start(patience, eu.env).close(t)
-	eu.awaitBalance(t, "ann", "60.00")
+	t.Log("Both clusters have a pending charge with one id.")
+	production.leaveCharges(t, l, directory, call{ID: "job-1", Account: "ann", Amount: "1.00"})
+	ageCharges(t, directory, 1)
+	staging.leaveCharges(t, l, directory, call{ID: "job-1", Account: "ann", Amount: "40.00"})
 	ageCharges(t, directory, 2)
-
-	t.Log("A program with one client leaves a charge, and comes back with two.")
-	single := start(200*time.Millisecond, us.env)
-	must(t, single.do(call{Call: "charge", ID: "job-3", Account: "ann", Amount: "4.00"}).is(pending))
-	single.kill(t)
-	ageCharges(t, directory, 3)
-	start(time.Second, us.env, eu.asOther()).close(t)
-	ageCharges(t, directory, 3)
-
-	t.Log("The cluster comes back with new addresses, and its program has one client.")
-	us = openShop(t, testcluster.Options{Members: 1})
-	us.open(t, "ann", "usd", 100_00, 0)
-	if log := start(patience, us.env).close(t); strings.Contains(log, warning) {
-		t.Error("a single client was warned")
+	if log := run(staging.env, 1); strings.Count(log, "several-clusters") != 1 {
+		t.Errorf("want one warning that names the way to hand a charge over:\n%s", log)
 	}
-	ageCharges(t, directory, 0)
-	us.awaitBalance(t, "ann", "93.00")
-	eu.awaitBalance(t, "ann", "60.00")
-}
+	staging.awaitBalance(t, "ann", "60.00")
 
-// asOther returns the environment that leads a driver's other client to the cluster.
-func (s *shop) asOther() (env []string) {
-	for _, variable := range s.env {
-		env = append(env, strings.Replace(variable, "BALLAST_", "DRIVER_OTHER_", 1))
-	}
-	return env
+	t.Log("A worker that has never reached its cluster knows only its addresses.")
+	production.killAll(t)
+	blind := l.start(t, 200*time.Millisecond, append([]string{"BALLAST_CHARGES_DIR=" + directory}, production.env...)...)
+	must(t, blind.do(call{Call: "charge", ID: "job-2", Account: "ann", Amount: "2.00"}).is(pending))
+	blind.kill(t)
+	must(t, production.cluster.StartAll())
+	ageCharges(t, directory, 2)
+	run(staging.env, 2)
+	run(production.throughTunnel(t), 1)
+	production.awaitBalance(t, "ann", "99.00")
+	run(production.env, 0)
+	production.awaitBalance(t, "ann", "97.00")
+
+	t.Log("An operator hands a charge over.")
+	production.leaveCharges(t, l, directory, call{ID: "job-3", Account: "ann", Amount: "4.00"})
+	request, err := os.ReadFile(onlyFile(t, directory, "*charge"))
+	must(t, err)
+	must(t, l.start(t, patience, staging.env...).do(call{Call: "repeat", Account: "ann", Request: string(request)}).is(done))
+	staging.awaitBalance(t, "ann", "56.00")
+	production.awaitBalance(t, "ann", "97.00")
 }
 
 // ageCharges expects so many files, and makes them old enough for other processes.

@@ -20,9 +20,8 @@ import (
 // A driver gets the client's timeout in seconds as its argument, and all else from the environment:
 // the library's own variables, BALLAST_CHARGES_DIR, DRIVER_BILL_LATER and DRIVER_MAX_PENDING.
 // A driver for gRPC connects to nothing but DRIVER_BALANCER, if that is set.
-// It makes one client. With DRIVER_OTHER_URL and DRIVER_OTHER_ENDPOINTS, it first makes one for
-// that cluster too. It reads one call a line, starts each at once, and writes one answer a line
-// when a call ends. At the end of its input it closes the clients, the last one first, and exits.
+// It makes one client. It reads one call a line, starts each at once, and writes one answer a line
+// when a call ends. At the end of its input it closes the client, and exits.
 type library struct {
 	name    string
 	command []string
@@ -53,12 +52,12 @@ type call struct {
 	//   - watch: answers with the Sequences of the account's feed, up to the reference Until.
 	//   - meter, add, close: opens the meter Job with the step Amount, adds Amount, perhaps
 	//     as an Overrun, and closes it. The last answer has the Total.
-	//   - begin, finish: holds Amount under ID for the block Job, and ends it with a charge.
+	//   - begin, finish: holds Amount under ID for the block Job, and ends it with a charge. If
+	//     the charge raises, the block catches the error and stays open, unless the error Escapes.
 	//   - capture, leave: captures Amount, or else the whole hold, in the block Job, and ends the
 	//     block without a charge. Only Python and TypeScript have these calls.
 	//   - charge: charges Amount under ID, or for a Hold. Like finish, it answers with Pending,
 	//     Uncharged and Error. After a PendingChargeError, any call has Pending and Request.
-	//   - charge_other: charges Amount under ID in the other cluster.
 	//   - retry: makes a new attempt of the charge ID with retry_refused.
 	//   - refund: queues a refund of the charge ID.
 	//   - loss, repeat: answers with the Request of the account's last loss, and with its hold,
@@ -76,6 +75,7 @@ type call struct {
 	Until     string `json:"until,omitempty"`
 	Job       string `json:"job,omitempty"`
 	Overrun   bool   `json:"overrun,omitempty"`
+	Escapes   bool   `json:"escapes,omitempty"`
 	Hold      string `json:"hold,omitempty"`
 	Code      int    `json:"code,omitempty"`
 	EventTime string `json:"event_time,omitempty"`
@@ -161,7 +161,7 @@ func (d *driver) kill(t *testing.T) {
 	<-d.ended
 }
 
-// close lets the driver close its clients, and returns its log.
+// close lets the driver close its client, and returns its log.
 func (d *driver) close(t *testing.T) string {
 	t.Helper()
 	must(t, d.input.Close())

@@ -21,4 +21,6 @@ func goLibrary(t *testing.T) library {
 	return library{name: "go", command: []string{goDriver}}
 }
 
+func (l library) hasRounding() bool { return l.name == "python" || l.name == "typescript" }
+
 func (l library) speaksHTTP() bool { return l.name != "go" }

@@ -88,21 +88,6 @@ func TestJavaTypesAreCurrent(t *testing.T) {
 	newShell(t).run(inRepository(t, "sdk/java"), python(t), "generate.py", "--check")
 }
 
-func TestJavaStartsNoWorkThatItCannotCharge(t *testing.T) {
-	t.Parallel()
-	java := javaLibrary(t)
-	s := openShopAt(t, testcluster.Options{Members: 1}, beforeRaise)
-	p := s.newPlay(t, java, 1_00)
-	begin := call{Call: "begin", Job: "job", Amount: "0.50", NoGrants: true}
-	if a := p.expect(begin, notDone); !strings.Contains(a.Message, "needs cluster version 13") {
-		t.Errorf("the hold fails with %q", a.Message)
-	}
-	s.raise(t, newestVersion)
-	p.expect(begin, done)
-	p.finish("job", "0.30", done)
-	s.awaitBalance(t, p.account, "0.70")
-}
-
 func TestJavaCanBeMocked(t *testing.T) {
 	t.Parallel()
 	dependOn(t, "tests/sdk/testdata/Mocks.java")

@@ -2,7 +2,6 @@ package sdk
 
 import (
 	"fmt"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -20,8 +19,7 @@ func atBothVersions(t *testing.T, test func(t *testing.T, version uint32)) {
 	}
 }
 
-// The worker has no directory, and is killed after its charge. The hold has no_grants, so before
-// the raise, a charge that only names the hold would be refused.
+// The worker has no directory, and is killed after its charge.
 func TestAnotherProcessRepeatsAPendingCharge(t *testing.T) {
 	t.Parallel()
 	atBothVersions(t, func(t *testing.T, version uint32) {
@@ -72,18 +70,13 @@ func TestAHoldWithoutGrantsIsChargedAndItsLossRecorded(t *testing.T) {
 	t.Parallel()
 	atBothVersions(t, func(t *testing.T, version uint32) {
 		s := openShopAt(t, testcluster.Options{Members: 1}, version)
-		for _, l := range libraries(t) {
+		for _, l := range withJava(t, libraries(t)) {
 			p := s.newPlay(t, l, 1_00)
 			p.expect(call{Call: "begin", Job: "job", ID: p.id("job"), Amount: "0.50", NoGrants: true}, done)
-			if version == beforeRaise { // another process may have made the hold for a transfer
-				p.chargeHold("job", "0.20", "0.20 uncharged")
-				p.books(1_00, 50)
-			}
 			p.finish("job", "3.00", "2.00 uncharged")
 			p.books(0, 0)
 			p.equal("what the entry records", int(p.entry("job/charge").GetUncharged()), 2_00)
-			p.equal("the hold is captured", p.entry("job/charge").GetHold() != nil, version != beforeRaise)
-			p.equal("a warning names the version", strings.Contains(p.worker.close(t), "cluster version 13"), version == beforeRaise)
+			p.equal("the hold is captured", p.entry("job/charge").GetHold() != nil, true)
 		}
 	})
 }

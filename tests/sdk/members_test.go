@@ -26,7 +26,6 @@ import (
 	"github.com/ballastdb/ballast/internal/testing/testbuild"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	"github.com/ballastdb/ballast/internal/tlsauth"
-	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/tests/internal/fixture"
 )
 
@@ -153,41 +152,6 @@ func (s *shop) startWorkers(t *testing.T, endpoint string) (await func()) {
 			}
 			return nil
 		}))
-	}
-}
-
-// TestCallersStayInTheirCluster starts another cluster at an address that callers have learned.
-// Without TLS, only the cluster's id tells the two apart.
-func TestCallersStayInTheirCluster(t *testing.T) {
-	t.Parallel()
-	all := withJava(t, libraries(t))
-	s := openShop(t, testcluster.Options{ByHand: true})
-	first, second := s.cluster.Member(1), s.cluster.Member(2)
-	must(t, s.cluster.MakeLeader(t.Context(), second)) // so Go's library learns the address from a hint too
-	payers := s.newPayers(t, all, "payer", 2*time.Second, "http://"+first.HTTPAddress, first.ClientAddress)
-	must(t, first.Kill())
-	for _, p := range payers {
-		must(t, until(t, p.account+" goes on", func(context.Context) error {
-			return p.do(call{Call: "balance", Account: p.account}).is(done)
-		}))
-	}
-
-	s.killAll(t)
-	s.cluster.ID = uuid.New()
-	must(t, second.Wipe(t.Context()))
-	must(t, second.Start())
-	must(t, second.WaitAnswers(t.Context()))
-	_, err := second.Operator().Bootstrap(t.Context(), &ballastv1.BootstrapRequest{})
-	must(t, err)
-	s.raise(t, newestVersion)
-	_, err = s.operator.CreateLedger(t.Context(), "usd", "USD", 2)
-	must(t, err)
-	for _, p := range payers {
-		s.open(t, p.account, "usd", 5_00, 0)
-	}
-	debitAll(t, "another cluster has the address", payers, notDone, unknown)
-	for _, p := range payers {
-		s.awaitBalance(t, p.account, "5.00")
 	}
 }
 

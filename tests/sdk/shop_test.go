@@ -29,7 +29,7 @@ func openShop(t *testing.T, options testcluster.Options) *shop {
 // Cluster versions.
 const (
 	newestVersion = 0
-	beforeRaise   = 12
+	beforeRaise   = 13
 )
 
 func openShopAt(t *testing.T, options testcluster.Options, version uint32) *shop {

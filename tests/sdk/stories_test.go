@@ -278,20 +278,41 @@ var stories = []story{
 		},
 	},
 	{
-		name: "a cost with too many decimal places is an error", needsDecimals: true, posted: "-0.50", uncharged: "1.016",
+		name: "a cost with too many decimal places books nothing", needsDecimals: true, posted: "0.39",
 		before: func(p *play) {
 			p.begin("job", "0.50", lasts, done)
 			p.blames(p.expect(call{Call: "finish", Job: "job", Amount: "0.309"}, notDone), "InvalidRequestError")
-			p.books(70, 0)
-			p.begin("tiny", "0.50", lasts, done)
-			p.finish("tiny", "0.004", notDone)
+			p.blames(p.chargeHold("job", "2.001", notDone), "InvalidRequestError")
+			p.books(1_00, 50)
+			p.finish("job", "0.31", done)
+			p.blames(p.charge("sms", "0.205", notDone), "InvalidRequestError")
 			p.charge("tiny-sms", "0.002", notDone)
-			p.charge("zeros", "0.2000", done)
-			p.blames(p.chargeHold("dear", "2.001", notDone), "InvalidRequestError")
+			p.books(69, 0)
+			p.charge("sms", "0.20", done)
+			p.charge("zeros", "0.1000", done)
 		},
 	},
 	{
-		name: "a cost is rounded as its program says", needsDecimals: true, directory: true, posted: "0.37",
+		name: "a pending cost with too many decimal places books its whole units", needsDecimals: true, needsQueue: true, directory: true,
+		posted: "0.90", uncharged: "0.005",
+		during: func(p *play) { p.charge("sms", "0.105", pending) },
+	},
+	{
+		name: "a pending charge whose error leaves its block is sent no more", needsBlock: true, posted: "1.00",
+		before: func(p *play) { p.begin("job", "0.50", expires, done) },
+		during: func(p *play) {
+			p.blames(p.expect(call{Call: "finish", Job: "job", Amount: "0.40", Escapes: true}, pending), "PendingChargeError")
+		},
+	},
+	{
+		name: "with a directory, a pending charge raises nothing in its block", needsQueue: true, directory: true, posted: "0.60",
+		before: func(p *play) { p.begin("job", "0.50", expires, done) },
+		during: func(p *play) {
+			p.equal("the outcome", p.expect(call{Call: "finish", Job: "job", Amount: "0.40", Escapes: true}, pending).Outcome, done)
+		},
+	},
+	{
+		name: "a cost is rounded as its program says", needsRounding: true, directory: true, posted: "0.37",
 		before: func(p *play) {
 			p.begin("job", "0.50", lasts, done)
 			p.expect(call{Call: "finish", Job: "job", Amount: "0.301", Rounding: "up"}, done)

@@ -83,8 +83,6 @@ func (d *driver) do(ctx context.Context, c call, a answer) (err error) {
 		return a.charged(job.(*client.OpenHold).Charge(ctx, units(c.Amount)))
 	case "charge":
 		return a.charged(d.client.Charge(ctx, c.Account, units(c.Amount), c.options()...))
-	case "charge_other":
-		return a.charged(d.other.Charge(ctx, c.Account, units(c.Amount), c.options()...))
 	case "retry":
 		return d.change(ctx, client.NewCharge(c.Account, units(c.Amount), client.ID(c.ID), client.WithRetryRefused()), a)
 	case "loss":

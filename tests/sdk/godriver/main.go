@@ -25,7 +25,6 @@ type answer map[string]any
 
 type driver struct {
 	client *client.Client
-	other  *client.Client
 	jobs   sync.Map // the meters and holds, by name
 	losses sync.Map // the last one of each account
 
@@ -35,10 +34,6 @@ type driver struct {
 
 func main() {
 	d := &driver{uncharged: map[string]int64{}, traced: map[string]int64{}}
-	if endpoints := os.Getenv("DRIVER_OTHER_ENDPOINTS"); endpoints != "" {
-		d.other = must(client.New([]string{endpoints}, d.options()...))
-		defer d.other.Close()
-	}
 	d.client = must(client.New([]string{cmp.Or(os.Getenv("DRIVER_BALANCER"), os.Getenv("BALLAST_ENDPOINTS"))}, d.options()...))
 	defer d.client.Close()
 	var calls sync.WaitGroup
