@@ -8,20 +8,23 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"github.com/ballastdb/ballast/internal/clusterpin"
+	"github.com/ballastdb/ballast/internal/moneywire"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/outcome"
 )
 
 // RefuseOtherClusters returns the options with which a server refuses calls that are meant for
 // another cluster. They must come before the check of access, whose refusal would end the caller's
-// search. Status is always answered, because it names the cluster. The answer to a call without a
-// pin has the member's own, so that a new caller needs no request to learn it.
+// search. Status is always answered, because it names the cluster. If a call of the Go library has
+// no pin, the answer has the member's own, so that a new client needs no request to learn it.
 func RefuseOtherClusters(own clusterpin.Pin) []grpc.ServerOption {
 	header := metadata.Pairs(clusterpin.Header, own.String())
 	check := func(ctx context.Context, method string) error {
 		pins := metadata.ValueFromIncomingContext(ctx, clusterpin.Header)
 		if len(pins) == 0 {
-			_ = grpc.SetHeader(ctx, header) // it fails only if the call has ended
+			if isOfLibrary(ctx) {
+				_ = grpc.SetHeader(ctx, header) // it fails only if the call has ended
+			}
 			return nil
 		}
 		if own.Admits(pins[0]) || method == ballastv1.OperatorService_Status_FullMethodName {
@@ -43,4 +46,10 @@ func RefuseOtherClusters(own clusterpin.Pin) []grpc.ServerOption {
 			return handle(service, stream)
 		}),
 	}
+}
+
+// isOfLibrary reports whether the Go library has made a call. Other callers get no header, because
+// gRPC's retry policies do not repeat a call that has received one.
+func isOfLibrary(ctx context.Context) bool {
+	return len(metadata.ValueFromIncomingContext(ctx, moneywire.ForwardHeader)) > 0
 }
