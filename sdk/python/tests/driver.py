@@ -20,8 +20,6 @@ def trace(call: ballast.CallInfo) -> nullcontext[None]:
     return nullcontext()
 
 
-other_url = os.environ.get("DRIVER_OTHER_URL")
-other_client = ballast.AsyncBallast(other_url, timeout=float(sys.argv[1])) if other_url else None
 client = ballast.AsyncBallast(
     timeout=float(sys.argv[1]),
     bill_later=os.environ.get("DRIVER_BILL_LATER"),
@@ -71,8 +69,6 @@ async def make(call: str, account: str, job: str = "", **given: Any) -> dict[str
             return told(charge)
         case "charge":
             return told(await client.charge(account, given.pop("amount"), **given))
-        case "charge_other" if other_client:
-            return told(await other_client.charge(account, given.pop("amount"), **given))
         case "retry":
             await client.create_charge(account, retry_refused=True, **given)
         case "loss":
@@ -129,7 +125,7 @@ async def main() -> None:
     if "DRIVER_ENDS_UNCLOSED" in os.environ:
         return
     calls = []
-    async with other_client or nullcontext(), client:
+    async with client:
         while line := await asyncio.to_thread(sys.stdin.readline):
             calls.append(asyncio.create_task(answer(**json.loads(line))))
         await asyncio.gather(*calls)
