@@ -175,14 +175,16 @@ func shareDirectory(t *testing.T, l library) {
 	production.open(t, "ann", "usd", 100_00, 0)
 	staging.open(t, "ann", "usd", 100_00, 0)
 
-	t.Log("Both clusters have a pending charge with one id.")
 	production.leaveCharges(t, l, directory, call{ID: "job-1", Account: "ann", Amount: "1.00"})
 	ageCharges(t, directory, 1)
-	staging.leaveCharges(t, l, directory, call{ID: "job-1", Account: "ann", Amount: "40.00"})
-	ageCharges(t, directory, 2)
 	if log := run(staging.env, 1); strings.Count(log, "several-clusters") != 1 {
 		t.Errorf("want one warning that names the way to hand a charge over:\n%s", log)
 	}
+
+	t.Log("Both clusters have a pending charge with one id.")
+	staging.leaveCharges(t, l, directory, call{ID: "job-1", Account: "ann", Amount: "40.00"})
+	ageCharges(t, directory, 2)
+	run(staging.env, 1)
 	staging.awaitBalance(t, "ann", "60.00")
 
 	t.Log("A worker that has never reached its cluster knows only its addresses.")
