@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-const handOverAdvice = "if that cluster was split or restored under a new id, pass the file's content to the right client's RepeatCharge, " +
-	"and then delete the file. See docs/reference/charges.md#several-clusters"
+const handOverAdvice = "if that cluster was split or restored under a new id, pass the file's content to the right client's " +
+	"RepeatCharge, and then delete the file. See docs/reference/charges.md#several-clusters"
 
 // chargeOrigin says for which cluster a file was written. Some stored files say nothing.
 type chargeOrigin struct {

@@ -113,17 +113,7 @@ final class Driver {
         jobs.put(line.job, ballast.hold(params));
         yield Map.of();
       }
-      case "finish" -> {
-        Hold hold = jobs.get(line.job);
-        if (line.escapes) {
-          try (hold) {
-            yield Map.of("uncharged", hold.charge(line.amount).getUncharged());
-          }
-        }
-        var charged = charge(line, () -> hold.charge(line.amount)); // an error keeps the block open
-        hold.close();
-        yield charged;
-      }
+      case "finish" -> finish(line, jobs.get(line.job));
       case "charge" -> {
         var params = with(line, CreateChargeParams.builder(account, line.amount)).build();
         yield charge(line, () -> ballast.createCharge(params));
@@ -150,6 +140,17 @@ final class Driver {
       case "watch" -> Map.of("sequences", watch(line));
       default -> throw new UnsupportedOperationException(line.call);
     };
+  }
+
+  private Map<String, Object> finish(Line line, Hold hold) {
+    if (line.escapes) {
+      try (hold) {
+        return Map.of("uncharged", hold.charge(line.amount).getUncharged());
+      }
+    }
+    var charged = charge(line, () -> hold.charge(line.amount)); // an error keeps the block open
+    hold.close();
+    return charged;
   }
 
   private Map<String, Object> holdAndCharge(Line line) {
