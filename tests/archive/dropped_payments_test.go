@@ -126,6 +126,7 @@ func TestARestoreIsGivenUp(t *testing.T) {
 	swap(".given-up")
 	must(t, os.Rename(m.DataDir()+".old", m.DataDir()))
 	must(t, m.Start())
+	b.reconnect()
 
 	b.run(1, droppedLine("list", target), "give its data directory")
 	b.dropped(0, "apply", m.DataDir()+".given-up", "--all")

@@ -37,6 +37,9 @@ var must = testcheck.Must
 
 // bank is a cluster with an operator's client, one ledger and some accounts.
 type bank struct {
+	// reconnect makes a new client, because the old one never returns to an earlier epoch.
+	reconnect func()
+
 	t       *testing.T
 	ctx     context.Context
 	cluster *testcluster.Cluster
@@ -68,7 +71,8 @@ func connect(t *testing.T, cluster *testcluster.Cluster, secure bool) *bank {
 		must(t, err)
 		options, b.env = append(options, client.WithTLS(files.CA, files.Certificate, files.Key)), append(b.env, certificateEnv(files)...)
 	}
-	b.client = fixture.Connect(t, cluster, options...)
+	b.reconnect = func() { b.client = fixture.Connect(t, cluster, options...) }
+	b.reconnect()
 	return b
 }
 

@@ -30,6 +30,7 @@ func TestARestoreThatWasGivenUp(t *testing.T) {
 	b.destroy()
 	must(t, os.Rename(m.DataDir()+".old", m.DataDir()))
 	must(t, m.Start())
+	b.reconnect()
 	last := b.credit(10)
 	b.run(0, once)
 	b.destroy()

@@ -56,6 +56,7 @@ func (b *bank) formAgain() {
 	must(b.t, m.Wipe(b.ctx))
 	must(b.t, m.Start())
 	must(b.t, b.cluster.Form(b.ctx))
+	b.reconnect()
 	b.open()
 }
 

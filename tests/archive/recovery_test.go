@@ -235,6 +235,7 @@ func TestAnOldMajorityStopsBesideARestoredMember(t *testing.T) {
 	for _, m := range old {
 		b.paste(b.advice(m, nil, "Choose one history")[1])
 	}
+	b.reconnect()
 	if got := b.credit(1); got != last+1 {
 		t.Errorf("the old history goes on with entry %d, want %d", got, last+1)
 	}
