@@ -10,17 +10,26 @@ import (
 
 // A caller repeats a debit in Redis if Ballast's answer was lost. If Redis refuses it for lack of
 // money, the caller delivers nothing, and Redis stores no id. So settling books a debit only if
-// Redis could have paid it, both when the operator went back and now.
+// Redis could have paid it, both when the operator went back and now, and if the balance shows no
+// refill in between. Redis keeps no lowest balance. To rule out every refusal, settling would have
+// to list the debits of every account in use, and an operator could not check that many.
+
+// smallRise divides a balance to give the rise that shows no refill. A balance that was spent and
+// refilled rarely ends so near to where it began.
+const smallRise = 10
 
 // settledFunds has, for each account, what the entries that were settled so far tell.
 type settledFunds map[string]funds
 
 type funds struct {
-	// left is the balance with which Redis began to serve, less the debits since that entry.
-	left int64
-	// credited is what settling may have added in Redis.
-	credited int64
+	// start is the balance with which Redis began to serve.
+	start int64
+	// debited and credited are what settling may have taken and added in Redis.
+	debited, credited int64
 }
+
+// ownBalance is the range of a balance in Redis without what settling has booked.
+type ownBalance struct{ least, most int64 }
 
 // see takes the entries of the next operation, and returns its effects.
 func (s settledFunds) see(entries []*ballastv1.Entry) map[string]effect {
@@ -28,26 +37,28 @@ func (s settledFunds) see(entries []*ballastv1.Entry) map[string]effect {
 	for account, e := range effects {
 		f, known := s[account]
 		if !known {
-			f.left = e.posted - e.added
+			f.start = e.posted - e.added
 		}
-		s[account] = funds{f.left + min(e.added, 0), f.credited + max(e.added, 0)}
+		s[account] = funds{f.start, f.debited - min(e.added, 0), f.credited + max(e.added, 0)}
 	}
 	return effects
 }
 
-// ownBalances returns the balances in Redis without what settling has credited.
-func (s settledFunds) ownBalances(balances map[string]redisbook.Balance) map[string]int64 {
-	own := make(map[string]int64, len(balances))
+// ownBalances returns the balances in Redis without what settling has booked.
+func (s settledFunds) ownBalances(balances map[string]redisbook.Balance) map[string]ownBalance {
+	own := make(map[string]ownBalance, len(balances))
 	for account, b := range balances {
-		own[account] = b.Units - s[account].credited
+		own[account] = ownBalance{b.Units - s[account].credited, b.Units - s[account].credited + s[account].debited}
 	}
 	return own
 }
 
 // covers takes the entries of the next operation, and reports whether Redis could have paid it.
-func (s settledFunds) covers(entries []*ballastv1.Entry, own map[string]int64) bool {
+func (s settledFunds) covers(entries []*ballastv1.Entry, own map[string]ownBalance) bool {
 	for account, e := range s.see(entries) {
-		if e.added < 0 && (s[account].left < 0 || own[account] < -e.added) {
+		f, now := s[account], own[account]
+		refilled := now.most-f.start > f.start/smallRise
+		if e.added < 0 && (f.start < f.debited || now.least < -e.added || refilled) {
 			return false
 		}
 	}

@@ -113,3 +113,31 @@ func TestMoveWritesTheIDsThatAnEarlierMoverMissed(t *testing.T) {
 		t.Error("Redis does not know since when it serves")
 	}
 }
+
+// Redis refuses the repeat of a debit, and the customer pays before the mover settles. A balance
+// that has only fallen, or has hardly risen, shows no such refill.
+func TestSettlingListsADebitOfABalanceThatWasRefilled(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		inRedis []string
+		listed  int
+		balance string
+	}{
+		"refilled":      {[]string{"DECRBY credit:alice 800", "INCRBY credit:alice 5000"}, 1, "5100"},
+		"only spent":    {[]string{"DECRBY credit:alice 500"}, 0, "100"},
+		"a small bonus": {[]string{"INCRBY credit:alice 50"}, 0, "650"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := newSwitchedMove(t)
+			m.stop()
+			m.charge("unheard", 300)
+			m.leave()
+			m.primary.Do(t, c.inRedis...)
+			m.run("charged")
+			if listed := m.takes(redismove.Wait, "").UnbookedEntries; len(listed) != c.listed {
+				t.Errorf("the list is %v", listed)
+			}
+			m.answers("GET credit:alice", c.balance)
+		})
+	}
+}
