@@ -45,6 +45,9 @@ type doubtNotes struct {
 	// Since is set from just before writes stop until all claims of that moment have been read.
 	// Ids from this time on are in doubt.
 	Since time.Time `json:",omitzero"`
+	// OnlyInRedis has the markers that were listed as unmoved, each as its possible ids. Redis may
+	// lose a marker by its expiry or by another restart, and this note is then the only trace.
+	OnlyInRedis [][]string `json:",omitempty"`
 }
 
 func (m *mover) doubtsPath() string { return filepath.Join(m.Dir, "doubts.json") }

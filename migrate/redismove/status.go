@@ -266,7 +266,8 @@ func (b *board) setUnbooked(list []Unbooked) { b.update(func(*Status) { b.unbook
 func (b *board) setUnmoved(list []Doubt) {
 	b.update(func(*Status) {
 		if len(list) > len(b.unmoved) {
-			b.say("warning: Redis has %s that Ballast lacks. To list them: ballast redis move status", render.Count(len(list), "id", "ids"))
+			b.say("warning: Redis has taken %s that Ballast lacks. To list them: ballast redis move status",
+				render.Count(len(list), "id", "ids"))
 		}
 		b.unmoved = list
 	})

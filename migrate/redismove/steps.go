@@ -115,11 +115,11 @@ func (m *mover) accept(ctx context.Context, r *request) error {
 			m.board.note("Overwriting account %q: %s.", d.Account, d.Detail)
 		}
 	}
-	if err := m.feed.forget(seen); err != nil {
+	if err := errors.Join(m.feed.forget(seen), m.giveUpUnmoved(r)); err != nil {
 		return err
 	}
 	m.board.note("An operator has accepted %s.", render.Count(len(seen), "difference", "differences"))
-	return inOrder(ctx, m.catchUp, m.listUnmovedIfDue)
+	return inOrder(ctx, m.catchUp, m.listUnmoved)
 }
 
 func (m *mover) checkAgreed(context.Context) error {
@@ -305,7 +305,10 @@ func (m *mover) goBack(ctx context.Context, r *request) error {
 	}
 	err = m.serveFromRedisAgain(ctx)
 	r.stopped = time.Since(started)
-	return err
+	if err != nil {
+		return err
+	}
+	return errors.Join(m.giveUpUnmoved(r), m.listUnmoved(ctx))
 }
 
 // serveFromRedisAgain ends the way back, once Redis has all entries.

@@ -21,7 +21,7 @@ const onlyInRedis = "redis"
 const parallelLookups = 32
 
 func (m *mover) mayHaveTakenMoney() bool {
-	return m.phase == Switched && m.bringsIDs() && (m.servers.notes.LostData || m.board.hasWritten())
+	return m.phase == Switched && (len(m.doubts.OnlyInRedis) > 0 || m.bringsIDs() && (m.servers.notes.LostData || m.board.hasWritten()))
 }
 
 // listUnmovedIfDue makes the list once for each time that Redis may have taken money.
@@ -32,17 +32,21 @@ func (m *mover) listUnmovedIfDue(ctx context.Context) error {
 	return m.listUnmoved(ctx)
 }
 
-// listUnmoved lists the ids that only Redis has.
+// listUnmoved lists the ids that only Redis has, or has had.
 func (m *mover) listUnmoved(ctx context.Context) error {
 	var list []Doubt
 	suspect := m.mayHaveTakenMoney()
 	if suspect {
-		ids, err := m.unmovedIDs(ctx)
+		markers, err := m.unmovedMarkers(ctx)
+		if err == nil {
+			err = m.saveUnmoved(markers)
+		}
 		if err != nil {
 			return err
 		}
-		for _, id := range ids {
-			list = append(list, Doubt{id, onlyInRedis, "ballast credit ACCOUNT AMOUNT --retry-refused --id " + activity.ShellWord(id)})
+		for _, ids := range markers {
+			command := "ballast credit ACCOUNT AMOUNT --retry-refused --id " + activity.ShellWord(ids[0])
+			list = append(list, Doubt{ids[0], onlyInRedis, command})
 		}
 	}
 	m.listedUnmoved = suspect
@@ -50,12 +54,28 @@ func (m *mover) listUnmoved(ctx context.Context) error {
 	return nil
 }
 
-// unmovedIDs reads all ids in Redis, and asks Ballast about those that it is not known to have.
-func (m *mover) unmovedIDs(ctx context.Context) (unmoved []string, _ error) {
+func (m *mover) saveUnmoved(markers [][]string) error {
+	m.doubts.OnlyInRedis = markers
+	return store(m.doubtsPath(), m.doubts)
+}
+
+// giveUpUnmoved forgets the listed ids if the operator has accepted their loss.
+func (m *mover) giveUpUnmoved(r *request) error {
+	if !slices.Contains(r.Accept, riskIDs) {
+		return nil
+	}
+	return m.saveUnmoved(nil)
+}
+
+// unmovedMarkers reads all ids in Redis. It asks Ballast about those that Ballast is not known to
+// have, and about those that were listed before.
+func (m *mover) unmovedMarkers(ctx context.Context) (unmoved [][]string, _ error) {
 	if err := m.bringAllIDs(ctx); err != nil {
 		return nil, err
 	}
-	markers := m.carrier.Unconfirmed()
+	markers := append(m.carrier.Unconfirmed(), m.doubts.OnlyInRedis...)
+	slices.SortFunc(markers, slices.Compare)
+	markers = slices.CompactFunc(markers, slices.Equal)
 	booked := make([]string, len(markers))
 	_, err := m.copyDuring(ctx, func(ctx context.Context) error {
 		group, ctx := errgroup.WithContext(ctx)
@@ -73,12 +93,12 @@ func (m *mover) unmovedIDs(ctx context.Context) (unmoved []string, _ error) {
 	}
 	for i, id := range booked {
 		if id == "" {
-			unmoved = append(unmoved, markers[i][0])
+			unmoved = append(unmoved, markers[i])
 		} else {
 			m.carrier.Remember(id)
 		}
 	}
-	return slices.Compact(slices.Sorted(slices.Values(unmoved))), nil
+	return slices.CompactFunc(unmoved, func(a, b []string) bool { return a[0] == b[0] }), nil
 }
 
 // firstBooked returns the first of some ids that has taken effect in Ballast, or "".
@@ -101,7 +121,7 @@ func (m *mover) firstBooked(ctx context.Context, ids []string) (booked string, _
 // checkMoved refuses a step that would lose a change which only Redis has.
 func (m *mover) checkMoved(r *request) error {
 	if n := m.board.status().OnlyInRedis; n > 0 && !slices.Contains(r.Accept, riskIDs) {
-		return refusef("nothing was changed, because Redis has %s that Ballast lacks. Book each change in Ballast under its id. "+
+		return refusef("nothing was changed, because Redis has taken %s that Ballast lacks. Book each change in Ballast under its id. "+
 			"If the rest moved no money, give --accept %s", render.Count(n, "id", "ids"), riskIDs)
 	}
 	return nil

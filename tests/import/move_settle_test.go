@@ -141,3 +141,27 @@ func TestSettlingListsADebitOfABalanceThatWasRefilled(t *testing.T) {
 		})
 	}
 }
+
+// Redis restarts without the fence, and takes two charges. Then it restarts from the same snapshot
+// again, so that the mover's list is their only trace.
+func TestAnIDStaysListedWhenRedisLosesIt(t *testing.T) {
+	t.Parallel()
+	m := newSwitchedMove(t)
+	m.stop()
+	m.pastFence("SAVE")
+	m.primary.Restart(t)
+	m.primary.Do(t, "SADD charged stale-1 stale-2", "DECRBY credit:alice 30")
+	m.run("charged")
+	m.takes(redismove.Finish, "1 account differs")
+	m.stop()
+	m.primary.Restart(t)
+	m.run("charged")
+	m.takes(redismove.Finish, "2 ids that Ballast lacks")
+	m.charge("stale-1", 10)
+	m.takes(redismove.Back, "1 id that Ballast lacks")
+	m.takes(redismove.Back, "", "ids")
+	if listed := m.takes(redismove.Switch, "").OnlyInRedisIDs; len(listed) > 0 {
+		t.Errorf("the operator has given up %v", listed)
+	}
+	m.takes(redismove.Finish, "")
+}
