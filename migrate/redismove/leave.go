@@ -148,7 +148,8 @@ func (m *mover) recordLeaving(ctx context.Context, r Request) (err error) {
 		return fmt.Errorf("nothing was changed, because Redis is no true copy of ledger %s: %s. To let Redis serve with the balances "+
 			"that it has, give --accept %s", m.Ledger, flaw, riskCopy)
 	}
-	if r.DryRun || recorded && !accepted {
+	hasTurn := m.state.Turn != 0 && !m.state.Turn.IsBallast() // a record of release 0.14.0 has none
+	if r.DryRun || recorded && hasTurn && !accepted {
 		return nil
 	}
 	next := m.state

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/doors/redis/carried"
 	"github.com/ballastdb/ballast/doors/redis/keys"
 	"github.com/ballastdb/ballast/internal/testing/redistest"
 	"github.com/ballastdb/ballast/migrate/redisbook"
@@ -305,4 +306,18 @@ func TestBookingSkipsAnEntryWhoseIDRedisHas(t *testing.T) {
 	listed := Unbooked{Entry: 7, ID: "paid:7", Reason: reasonNoID, Changes: []Change{{Account: "a", Units: 30}}}
 	must(t, m.bookListed(t.Context(), []Unbooked{listed}))
 	m.wantBalance(t, "a", 100)
+}
+
+// The command line of release 0.14.0 records the way back, but leaves the turn as it is.
+func TestGoingBackAgainGivesRedisTheTurn(t *testing.T) {
+	for _, before := range []carried.Turn{0, 101} {
+		m, _ := newWriter(t)
+		must(t, m.setState(t.Context(), moveState{Serving: servedByRedis, Left: true, Entry: 7, Turn: before}))
+		_, err := Leave(t.Context(), m.Options, Request{})
+		must(t, err)
+		state, err := readState(t.Context(), m.conn, m.servers.markerKey)
+		if err != nil || state.Turn <= before || state.Turn.IsBallast() {
+			t.Errorf("the turn was %d, and is %d: %v", before, state.Turn, err)
+		}
+	}
 }
