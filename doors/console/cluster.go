@@ -57,10 +57,11 @@ func (v *pageRequest) cluster() error {
 }
 
 // askMembers surveys the cluster. With TLS and without a leader, no member answers a session, so no
-// answer names the members. This member's own list then does.
+// answer names the members. This member's own list then does, but only for a token that it knows:
+// without a leader, any cookie is let in.
 func (v *pageRequest) askMembers(ctx context.Context) *survey.Cluster {
 	answers := v.client.Operator().StatusOfAll(ctx)
-	if survey.Newest(answers) != nil || v.Members == nil {
+	if survey.Newest(answers) != nil || v.Members == nil || v.unknown {
 		return survey.Of(answers, why)
 	}
 	members := v.Members()
