@@ -1,4 +1,5 @@
 // Takes the place of demo/cards.ts. The README says how to copy it into `src`, with the Stripe recipe.
+import { NotFoundError } from "ballastdb";
 import express, { Router } from "express";
 import Stripe from "stripe";
 import { currency } from "./catalog.ts";
@@ -19,12 +20,15 @@ export function stripeCards(ballast: Shop["ballast"]) {
     const [customer, payment_method] = card.split("/");
     const money = { amount: Math.round(Number(price) * 10 ** stripeDecimals[currency]!), currency: currency.toLowerCase() };
     const payment = { ...money, customer, payment_method, confirm: true, off_session: true, metadata: { account, key } };
-    const { id, status } = await stripe.paymentIntents.create(payment, { idempotencyKey: key }).catch((error: unknown) => {
+    const { id, status: firstStatus } = await stripe.paymentIntents.create(payment, { idempotencyKey: key }).catch((error: unknown) => {
       const isDecline = error instanceof Stripe.errors.StripeError && (error.rawType === "card_error" || error.code === "resource_missing");
       throw isDecline ? new DeclineError() : error;
     });
-    if (status !== "succeeded") throw new Error(`The payment ${id} is ${status}.`);
-    return id;
+    if (firstStatus === "succeeded") return id;
+    let { status } = await stripe.paymentIntents.retrieve(id); // a repeated key gets the first answer again
+    if (status.startsWith("requires_")) ({ status } = await stripe.paymentIntents.cancel(id)); // so that nobody can pay it later
+    if (status === "succeeded") return id;
+    throw status === "canceled" ? new DeclineError() : new Error(`The payment ${id} is ${status}.`);
   };
 
   const findPayment: Shop["findPayment"] = async (account, key) => {
@@ -42,13 +46,24 @@ export function stripeCards(ballast: Shop["ballast"]) {
 
 /** Receives Stripe's webhooks. After an error, Stripe sends the event again. */
 export function stripeRoutes(services: Services) {
-  /** A refund or a dispute may overtake its payment's event, and needs the payment's grant. */
+  const tellPerson = (problem: string) => console.error(problem); // make this alert a person
+
+  const hasGrant = (payment: string) =>
+    services.ballast.getGrant(payment).then(Boolean, (error: unknown) => {
+      if (!(error instanceof NotFoundError)) throw error;
+      return false;
+    });
+
+  /** A refund or a dispute may overtake its payment's event, and needs the payment's grant. Other orders wait, or a dispute would charge the card. */
   async function grantPayment({ data: { object } }: Stripe.Event) {
     const intent = object.object === "payment_intent" ? object.id : "payment_intent" in object && object.payment_intent;
-    const account = typeof intent === "string" && (await stripe.paymentIntents.retrieve(intent)).metadata.account;
-    if (!account) return;
-    await finishPurchase(services, services.sendMail, account);
-    await reviewPlan(services, services.sendMail, account);
+    if (typeof intent !== "string" || (await hasGrant(intent))) return;
+    const { status, metadata } = await stripe.paymentIntents.retrieve(intent);
+    const { account, key } = metadata;
+    if (status !== "succeeded" || !account || !key) return;
+    const finish = key.startsWith(`${account}/pack/`) ? finishPurchase : reviewPlan;
+    await finish(services, services.sendMail, account);
+    if (!(await hasGrant(intent))) tellPerson(`The payment ${intent} of ${account} has bought nothing, because its order had ended. Refund it.`);
   }
 
   return Router()
@@ -56,8 +71,7 @@ export function stripeRoutes(services: Services) {
       const event = await stripe.webhooks
         .constructEventAsync(request.body as Buffer, request.get("Stripe-Signature") ?? "", process.env.STRIPE_WEBHOOK_SECRET!)
         .catch(() => Promise.reject(new HttpError(401, "The signature is wrong. Check STRIPE_WEBHOOK_SECRET.")));
-      const tellPerson = (problem: string) => console.error(problem); // make this alert a person
-      await grantPayment(event).finally(() => bookReturn(services.ballast, stripe, event, tellPerson)); // no other order may hold up a dispute
+      await grantPayment(event).finally(() => bookReturn(services.ballast, stripe, event, tellPerson)); // no order may hold up a dispute
       response.end();
     })
     .use(answerError);

@@ -17,8 +17,9 @@ after(cluster.stop);
 
 /** Does what `npm start` does, and signs in as the demo's customer. */
 async function startDemo(t, cwd, env) {
-  const demo = spawn("node", ["demo/start.ts"], { cwd, env: { ...process.env, ...env, PORT: "0" }, stdio: ["pipe", "pipe", "inherit"] });
+  const demo = spawn("node", ["demo/start.ts"], { cwd, env: { ...process.env, ...env, PORT: "0" }, stdio: "pipe" });
   t.after(() => demo.kill());
+  demo.stderr.pipe(process.stderr);
   let output = "";
   demo.stdout.on("data", (text) => (output += text));
   await until(() => output.includes("Ctrl-C") || demo.exitCode !== null);
@@ -77,7 +78,7 @@ test("with the Stripe recipe copied in, the demo takes payments, and books their
   const copy = await copyWithStripe(t, address);
   await promisify(execFile)("npm", ["run", "check"], { cwd: copy }).catch(({ stdout }) => assert.fail(stdout));
   const secret = "whsec_test";
-  const { output, url, call, overview } = await startDemo(t, copy, { STRIPE_SECRET_KEY: "sk_test_fake", STRIPE_WEBHOOK_SECRET: secret, CARD: "cus_1/pm_good" });
+  const { demo, output, url, call, overview } = await startDemo(t, copy, { STRIPE_SECRET_KEY: "sk_test_fake", STRIPE_WEBHOOK_SECRET: secret, CARD: "cus_1/pm_good" });
   assert.deepEqual(intents.map(({ amount, currency, customer }) => `${amount} ${currency} ${customer}`), ["1000 usd cus_1", "1600 usd cus_1", "2200 usd cus_1"]);
   const ballast = new Ballast({ url: /(http:\S+)\/console/.exec(output)[1] });
   t.after(() => ballast.close());
@@ -108,7 +109,8 @@ test("with the Stripe recipe copied in, the demo takes payments, and books their
   await ballast.debit("ada", String((await overview()).balance - 200));
   await until(async () => (await overview()).balance === String(balance)); // auto-recharge
   assert.equal(await deliver(lastPayment().refund(500)), -500);
-  assert.equal(await buyWith("pm_declined"), 402);
+  for (const card of ["pm_declined", "pm_3ds"]) assert.equal(await buyWith(card), 402, card);
+  assert.equal(intents[0].status, "canceled"); // nobody can pay it later
 
   assert.equal(await buyWith("pm_500"), 503); // the card is charged, but the answer is an error
   const paid = { id: "evt_paid", object: "event", type: "payment_intent.succeeded", data: { object: intents[0] } };
@@ -116,10 +118,24 @@ test("with the Stripe recipe copied in, the demo takes payments, and books their
   assert.equal(await deliver([paid]), 1000);
   assert.equal(await deliver(lastPayment().refund(1000)), -1000);
 
+  let alerts = "";
+  demo.stderr.on("data", (text) => (alerts += text));
+  intents.unshift({ ...intents[0], id: "pi_late", metadata: { account: "ada", key: "ada/pack/3" } }); // this order has ended as declined
+  assert.equal(await deliver([{ ...paid, data: { object: intents[0] } }]), 0);
+  await until(() => alerts.includes("The payment pi_late of ada has bought nothing"));
+
   assert.equal(await buyWith("pm_500"), 503);
   const disputed = lastPayment();
   assert.equal(await deliver(disputed.dispute(1000)), 0); // the dispute overtakes its payment's event
   assert.equal(await buyWith("pm_good"), 403);
   await until(async () => !(await overview()).plan.active);
   assert.equal(await deliver(disputed.win(1)), 1000);
+
+  await ballast.setTopUpPolicy("ada", { resume: true, merge: true, threshold: "1" });
+  assert.equal(await buyWith("pm_good"), 200);
+  const [last, payments] = [lastPayment(), intents.length];
+  const order = { pack: "paying", pack_terms: JSON.stringify({ credits: "1000", price: "10.00", card: "cus_1/pm_good" }) };
+  await ballast.setLabels("ada", { labels: order }); // the server has stopped before it charged the card
+  await deliver(last.dispute(1000));
+  assert.equal(intents.length, payments, "The event of a dispute has charged the card.");
 });
