@@ -3,7 +3,7 @@ import { showChart } from "./chart.js";
 import { call, confirm, onSubmit, openForm, ServerError, showError, toast } from "./forms.js";
 import * as packs from "./packs.js";
 import * as plan from "./plan.js";
-import { markUnsaved, showRecharge, shownPrice } from "./recharge.js";
+import { markUnsaved, showRecharge, shownOffer } from "./recharge.js";
 import { showBalance, showGrants, showHistory, showKeys, showNotices, showPlan } from "./sections.js";
 import { byId, dialogById, formById, inputById, longDate, timezone } from "./view.js";
 
@@ -134,15 +134,15 @@ byId("open-packs").onclick = () => (overview.card ? packs.open(overview) : askFo
 
 byId("change-plan").onclick = () => {
   const { active, paidUntil } = overview.plan;
-  if (active && paidUntil) return askToCancel(paidUntil);
+  if (active) return askToCancel(paidUntil);
   return overview.card ? plan.open(overview) : askForCard();
 };
 
-/** @param {string} end */
+/** @param {string | undefined} end is undefined while a payment is under way */
 function askToCancel(end) {
   const recharge = overview.recharge.terms ? " Auto-recharge stays on, and charges your card when your credits run low." : "";
-  const text = `You keep this month's credits until ${longDate(end)}.${recharge}`;
-  confirm({ title: "Cancel your plan?", text, button: "Cancel plan" }, async () => {
+  const credits = end ? `You keep this month's credits until ${longDate(end)}.` : "If your card has already paid for this month, you get its credits.";
+  confirm({ title: "Cancel your plan?", text: credits + recharge, button: "Cancel plan" }, async () => {
     await change("DELETE", "/billing/plan");
     toast("Your plan is cancelled.");
   });
@@ -150,7 +150,7 @@ function askToCancel(end) {
 
 formById("recharge").onchange = () => markUnsaved(overview, true);
 onSubmit("recharge", async ({ on, ...terms }) => {
-  await (on ? change("PUT", "/billing/auto-recharge", { ...terms, price: shownPrice(overview) }) : change("DELETE", "/billing/auto-recharge"));
+  await (on ? change("PUT", "/billing/auto-recharge", { ...terms, ...shownOffer() }) : change("DELETE", "/billing/auto-recharge"));
   markUnsaved(overview, false);
   toast(on ? "Auto-recharge is saved." : "Auto-recharge is off.");
 });

@@ -11,7 +11,7 @@ let shown = { order: 0, card: "" };
 export function open(overview) {
   const { packs, currency } = overview.catalog;
   const choices = Object.entries(packs).map(([name, { credits, price }]) => {
-    const radio = Object.assign(document.createElement("input"), { type: "radio", name: "choice", value: `${name}/${price}` });
+    const radio = Object.assign(document.createElement("input"), { type: "radio", name: "choice", value: `${name}/${credits}/${price}` });
     radio.onchange = () => (byId("pay").textContent = `Pay ${money(price, currency)}`);
     return element("label", radio, element("b", `${number(credits)} credits`), element("span", money(price, currency)));
   });
@@ -37,7 +37,7 @@ export function outcomeOf({ purchase }) {
 
 /** Returns the message for the customer. @param {Record<string, FormDataEntryValue>} fields */
 export async function pay({ choice }) {
-  const [pack, price] = /** @type {string} */ (choice).split("/");
-  const { repeated } = /** @type {{ repeated: boolean }} */ (await call("POST", "/billing/packs", { pack, price, ...shown }));
+  const [pack, credits, price] = /** @type {string} */ (choice).split("/");
+  const { repeated } = /** @type {{ repeated: boolean }} */ (await call("POST", "/billing/packs", { pack, credits, price, ...shown }));
   return repeated ? complete : "Your credits are added.";
 }

@@ -15,7 +15,7 @@ export function open(overview) {
 
 /** @param {Overview} overview */
 export function update({ plan: { paidUntil }, card = "", catalog: { plan, currency } }) {
-  shown = { price: plan.price, card, start: paidUntil ?? "today" };
+  shown = { credits: plan.credits, price: plan.price, card, start: paidUntil ?? "today" };
   const offer = `You get ${number(plan.credits)} credits a month for ${money(plan.price, currency)}`;
   byId("subscribe-title").textContent = `Subscribe to ${plan.name}?`;
   showTerms("subscribe-note", `${offer}, starting ${paidUntil ? longDate(paidUntil) : "today"}. ${cardName(card)}.`);

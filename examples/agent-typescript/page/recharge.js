@@ -9,6 +9,8 @@ const toggle = /** @type {HTMLInputElement} */ (form.elements.namedItem("on"));
 const select = (name) => /** @type {HTMLSelectElement} */ (form.elements.namedItem(name));
 
 let isUnsaved = false;
+/** The packs in the form. While it has edits, the catalog may have newer ones. @type {Overview["catalog"]["packs"]} */
+let shownPacks;
 
 /** A switch looks as if it acted at once, so say that it has not. @param {Overview} overview @param {boolean} hasEdits */
 export function markUnsaved(overview, hasEdits) {
@@ -28,11 +30,11 @@ export function showRecharge(overview) {
   byId("save-recharge").classList.toggle("primary", isUnsaved);
 }
 
-/** @param {Overview} overview */
-export const shownPrice = ({ catalog: { packs } }) => packs[/** @type {keyof typeof packs} */ (select("pack").value)].price;
+export const shownOffer = () => shownPacks[/** @type {keyof typeof shownPacks} */ (select("pack").value)];
 
 /** A saved term that the catalog does not have leaves its field empty. @param {Overview} overview */
 function fill({ recharge: { terms }, catalog: { packs, currency, rechargeThresholds, rechargeLimits } }) {
+  shownPacks = packs;
   const offers = Object.entries(packs);
   toggle.checked = terms !== undefined;
   select("pack").replaceChildren(...offers.map(([name, { credits, price }]) => new Option(offerOf(credits, price, currency), name)));
@@ -55,7 +57,7 @@ function summaryOf(overview) {
   const { catalog, balance, recharge, suspended } = overview;
   if (!toggle.checked) return "Runs stop when your credits are used up.";
   if (recharge.paused || suspended) return "Auto-recharge is paused, and charges no card.";
-  const total = Number(shownPrice(overview)) * Number(select("limit").value);
+  const total = Number(shownOffer().price) * Number(select("limit").value);
   const most = `With these terms, auto-recharge costs at most ${money(total, catalog.currency)} in 30 days.`;
   const isBelow = Number(balance) < Number(select("threshold").value);
   return isUnsaved && isBelow ? `${most} You are below the threshold, so your card may be charged at once.` : most;

@@ -67,12 +67,12 @@ function expiryOf(time, now) {
 
 /** @param {Overview} overview */
 export function showPlan(overview) {
-  const { plan: { active, paidUntil, due, price }, card, catalog: { plan, currency } } = overview;
+  const { plan: { active, paidUntil, price }, card, catalog: { plan, currency } } = overview;
   byId("plan-name").textContent = active || paidUntil ? `${plan.name}, ${money(price, currency)} a month` : "No plan";
   byId("plan-state").textContent = stateOfPlan(overview);
   byId("change-plan").textContent = active ? "Cancel plan" : "Subscribe";
   const cannotPay = overview.suspended || overview.disputed;
-  byId("change-plan").toggleAttribute("disabled", due || (cannotPay && !active));
+  byId("change-plan").toggleAttribute("disabled", cannotPay && !active);
   byId("open-packs").toggleAttribute("disabled", cannotPay || overview.purchase.paying);
   byId("card-use").textContent = !card ? "Purchases need a card" : cannotPay ? "Is not charged" : "Pays for all purchases";
   byId("card-name").textContent = card ? cardName(card) : "No card";

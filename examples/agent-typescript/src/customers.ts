@@ -23,15 +23,14 @@ export async function signUp(ballast: Ballast, account: string, email: string) {
   );
 }
 
-/** `card` is the processor's name for a saved card, never the card's number. */
+/** `card` is the processor's name for a saved card, never the card's number. Auto-recharge gets it in the same group. */
 export async function saveCard(ballast: Ballast, account: string, card: string) {
   await withLock(`purchase/${account}`, async () => {
-    const { labels = {} } = await ballast.getAccount(account);
+    const [{ labels = {} }, recharge] = await Promise.all([ballast.getAccount(account), readAutoRecharge(ballast, account)]);
     const endsDecline = labels.plan === "declined" && labels.card !== card; // the decline was another card's
-    await ballast.setLabels(account, { labels: { card }, remove: endsDecline ? ["plan"] : [] });
+    const policy = recharge?.policy?.off === false ? [{ set_top_up_policy: { account, payment_reference: card, merge: true } }] : [];
+    await ballast.submitGroup([{ set_labels: { account, labels: { card }, remove: endsDecline ? ["plan"] : [] } }, ...policy]);
   });
-  const recharge = await readAutoRecharge(ballast, account);
-  if (recharge?.policy?.off === false) await ballast.setTopUpPolicy(account, { payment_reference: card, merge: true });
 }
 
 /**
@@ -39,17 +38,19 @@ export async function saveCard(ballast: Ballast, account: string, card: string) 
  * customer's JSON: `price` would let her choose the price, and `resume` would end a pause.
  */
 export async function startAutoRecharge(ballast: Ballast, account: string, name: PackName, threshold: string, limit: string) {
-  const card = await cardOf(ballast, account);
-  if ((await readAutoRecharge(ballast, account))?.paused) throw new HttpError(403, "A payment was refunded. Switch auto-recharge off first.");
-  await ballast.setTopUpPolicy(account, {
-    threshold,
-    amount: packs[name].credits,
-    price: packs[name].price,
-    currency,
-    expires_in: packLasts,
-    count_cap: { limit: Number(limit), window: "30d" }, // this card's declines count, and new terms keep the count
-    ignore_holds: true, // an estimate alone charges no card
-    payment_reference: card,
+  await withLock(`purchase/${account}`, async () => {
+    const card = await cardOf(ballast, account);
+    if ((await readAutoRecharge(ballast, account))?.paused) throw new HttpError(403, "A payment was refunded. Switch auto-recharge off first.");
+    await ballast.setTopUpPolicy(account, {
+      threshold,
+      amount: packs[name].credits,
+      price: packs[name].price,
+      currency,
+      expires_in: packLasts,
+      count_cap: { limit: Number(limit), window: "30d" }, // this card's declines count, and new terms keep the count
+      ignore_holds: true, // an estimate alone charges no card
+      payment_reference: card,
+    });
   });
 }
 

@@ -45,6 +45,7 @@ export function orderNumber(body: unknown): number {
 /** The page sends each term that it has shown, so that nobody agrees to one price, card or date and gets another. */
 export const shown = (body: unknown, term: string) => (fieldOf(body, term) === undefined ? undefined : text(body, term));
 
-export function checkShownPrice(body: unknown, price: string) {
-  if ((shown(body, "price") ?? price) !== price) throw new HttpError(409, "The price has changed. Please reload the page.");
+export function checkShownOffer(body: unknown, { credits, price }: Record<"credits" | "price", string>) {
+  const isSame = (shown(body, "credits") ?? credits) === credits && (shown(body, "price") ?? price) === price;
+  if (!isSame) throw new HttpError(409, "The offer has changed. Please reload the page.");
 }

@@ -13,6 +13,8 @@ import { forCustomer } from "./refusals.ts";
 
 type Terms = Record<"credits" | "price" | "card", string>;
 
+const termsOf = ({ labels }: Account) => JSON.parse(labels!.pack_terms!) as Terms;
+
 export function purchaseOf({ labels = {} }: Account) {
   return { paying: labels.pack === "paying", order: Number(labels.pack_order ?? 1), lastPaid: Number(labels.pack_paid ?? 0) };
 }
@@ -23,10 +25,15 @@ export function purchaseOf({ labels = {} }: Account) {
  */
 export function buyPack(shop: Shop, account: string, name: PackName, order: number, shownCard?: string): Promise<boolean> {
   return withLock(`purchase/${account}`, async () => {
-    const purchase = purchaseOf(await shop.ballast.getAccount(account));
+    const customer = await shop.ballast.getAccount(account);
+    const purchase = purchaseOf(customer);
     if (order <= purchase.lastPaid) return true;
     if (order !== purchase.order) throw new HttpError(409, "Your last order has ended without a payment. Please try again.");
-    if (!purchase.paying) {
+    if (purchase.paying) {
+      const { credits, price } = termsOf(customer);
+      const isSamePack = credits === packs[name].credits && price === packs[name].price;
+      if (!isSamePack) throw new HttpError(409, `Your order of ${credits} credits is under way. Please wait until it has ended.`);
+    } else {
       const terms: Terms = { ...packs[name], card: await cardOf(shop.ballast, account, shownCard) };
       await shop.ballast.setLabels(account, { labels: { pack: "paying", pack_terms: JSON.stringify(terms) } });
     }
@@ -56,13 +63,14 @@ async function collect(shop: Shop, account: string): Promise<HttpError | undefin
   const customer = await ballast.getAccount(account);
   const { paying, order } = purchaseOf(customer);
   if (!paying) return;
-  const { credits, price, card } = JSON.parse(customer.labels!.pack_terms!) as Terms;
+  const { credits, price, card } = termsOf(customer);
   const pack = { create_grant: { account, amount: credits, price, currency, expires_in: packLasts, warn: "14d" } };
   const end = (labels = {}) => ({ set_labels: { account, labels: { ...labels, pack_order: String(order + 1) }, remove: ["pack", "pack_terms"] } });
+  const goods = [pack, end({ pack_paid: String(order) })];
 
   let payment: string;
   try {
-    payment = await pay(shop, account, `pack/${order}`, price, pack, card);
+    payment = await pay(shop, account, `pack/${order}`, price, goods, card);
   } catch (error) {
     if (!(error instanceof HttpError || error instanceof RefusedError)) throw error;
     await ballast.submitGroup([end()]);
@@ -70,7 +78,7 @@ async function collect(shop: Shop, account: string): Promise<HttpError | undefin
   }
   // The grant gets the payment's id. So one payment makes one grant, and a dispute finds it.
   // Without `retry_refused`, a repeat would get an earlier refusal again, although the pack is paid.
-  await ballast.submitGroup([pack, end({ pack_paid: String(order) })], { id: payment, retry_refused: true }).catch((error: unknown) => {
+  await ballast.submitGroup(goods, { id: payment, retry_refused: true }).catch((error: unknown) => {
     if (!(error instanceof RefusedError)) throw new UnderWayError(error);
     throw new HttpError(503, `You have paid, but we cannot add the credits yet. ${forCustomer(error).message}`);
   });

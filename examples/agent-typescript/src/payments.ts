@@ -31,13 +31,13 @@ export interface Shop {
 }
 
 /** Pays for `goods`, once for each order, and returns the payment's id. The caller then books the goods with that id. */
-export async function pay(shop: Shop, account: string, order: string, price: string, goods: GroupOperation, agreedCard?: string) {
+export async function pay(shop: Shop, account: string, order: string, price: string, goods: GroupOperation[], agreedCard?: string) {
   const key = `${account}/${order}`;
   try {
     const earlier = await shop.findPayment(account, key); // `checkout` would charge again if the processor has forgotten the key, as Stripe does after a day
     if (earlier) return earlier;
     const card = await cardOf(shop.ballast, account, agreedCard);
-    await shop.ballast.preview([goods]); // a refusal must come before the payment
+    await shop.ballast.preview(goods); // a refusal must come before the payment
     return await shop.checkout({ account, key, card, price });
   } catch (error) {
     throw error instanceof HttpError || error instanceof RefusedError ? error : new UnderWayError(error);

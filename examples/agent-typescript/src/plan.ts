@@ -2,6 +2,7 @@
 //   plan          "active" while it renews, "stopping" until we know whether its last payment was made, or "declined"
 //   plan_price    the price that the customer has agreed to. A change of the catalog reaches only new subscribers
 //   plan_credits  what that price buys
+//   plan_card     the card that the customer has agreed to, until her first month is paid. Renewals use her present card
 //   paid_until    when the next payment is due
 //   paid_by       the payment of the current month
 //   plan_day      the day of the month on which it renews
@@ -32,12 +33,13 @@ export function planOf({ labels = {} }: Account, now: string) {
 export async function subscribe(shop: Shop, account: string, shown: { card?: string; start?: string } = {}) {
   const { ballast } = shop;
   await withLock(`purchase/${account}`, async () => {
-    await cardOf(ballast, account, shown.card);
+    const card = await cardOf(ballast, account, shown.card);
     if ((await ballast.getAccount(account)).labels?.plan !== "active") {
       await collect(shop, account); // an earlier subscription ends on its own terms
       const { paidUntil: start = "today" } = planOf(await ballast.getAccount(account), (await ballast.getClock()).time);
       if ((shown.start ?? start) !== start) throw new HttpError(409, "The starting date has changed. Please check it, and try again.");
-      await ballast.setLabels(account, { labels: { plan: "active", plan_price: plan.price, plan_credits: plan.credits } });
+      const labels = { plan: "active", plan_price: plan.price, plan_credits: plan.credits };
+      await ballast.setLabels(account, start === "today" ? { labels: { ...labels, plan_card: card } } : { labels, remove: ["plan_card"] });
     }
     const refusal = await collect(shop, account);
     if (refusal) throw refusal;
@@ -74,15 +76,19 @@ async function collect(shop: Shop, account: string): Promise<HttpError | undefin
   const { ballast } = shop;
   const [{ time: now }, customer] = await Promise.all([ballast.getClock(), ballast.getAccount(account)]);
   const { active, paidUntil, due, price, credits } = planOf(customer, now);
-  const { plan: state, paid_until, paid_by, plan_day, plan_order = "1" } = customer.labels ?? {};
+  const { plan: state, plan_card, paid_until, paid_by, plan_day, plan_order = "1" } = customer.labels ?? {};
   const [order, nextOrder] = [`plan/${plan_order}`, String(Number(plan_order) + 1)];
   const { end, day } = nextMonth(now, paid_until, plan_day);
   const terms = { price, currency, priority: planPriority, expires_at: new Date(end.getTime() + graceMs), reference: "plan" };
-  const month = { create_grant: { account, amount: credits, ...terms } };
+  const labels = { paid_until: end.toISOString(), plan_day: String(day), plan_order: nextOrder };
+  const month = (payment: string) => [
+    { create_grant: { account, amount: credits, ...terms } },
+    { set_labels: { account, labels: { ...labels, paid_by: payment }, remove: ["plan_card"] } },
+  ];
 
   let payment: string | undefined;
   try {
-    if (due) payment = await pay(shop, account, order, price, month);
+    if (due) payment = await pay(shop, account, order, price, month("not yet known"), plan_card);
     else if (active) await cardOf(ballast, account);
   } catch (error) {
     if (!(error instanceof HttpError || error instanceof RefusedError)) throw error;
@@ -92,9 +98,8 @@ async function collect(shop: Shop, account: string): Promise<HttpError | undefin
   }
   if (state === "stopping") payment = await shop.findPayment(account, `${account}/${order}`);
   if (payment) {
-    await ballast.preview([month]); // a refusal of the group would bind the payment's id to these dates, and a later try has others
-    const labels = { paid_until: end.toISOString(), paid_by: payment, plan_day: String(day), plan_order: nextOrder };
-    await ballast.submitGroup([month, { set_labels: { account, labels } }], { id: payment, retry_refused: true }); // the grant gets the group's id
+    await ballast.preview(month(payment)); // a refusal of the group would bind the payment's id to these dates, and a later try has others
+    await ballast.submitGroup(month(payment), { id: payment, retry_refused: true }); // the grant gets the group's id
   } else if (!active && paidUntil && paid_by && (await hasGoneBack(shop, paid_by))) {
     await ballast.setLabels(account, { remove: ["paid_until"] });
   }

@@ -5,7 +5,7 @@ import { InsufficientFundsError, type Processor, topUpHandler, verifyWebhook } f
 import express, { type ErrorRequestHandler, type Request, Router } from "express";
 import { type PackName, packs, plan, rechargeLimits, rechargeThresholds } from "./catalog.ts";
 import { startAutoRecharge, stopAutoRecharge } from "./customers.ts";
-import { checkShownPrice, choice, credits, HttpError, orderNumber, shown, text } from "./input.ts";
+import { checkShownOffer, choice, credits, HttpError, orderNumber, shown, text } from "./input.ts";
 import { authenticate, createKey, revokeKey, setBudget } from "./keys.ts";
 import { mailEvent, type SendMail } from "./mails.ts";
 import { readHistory, readOverview } from "./overview.ts";
@@ -46,7 +46,7 @@ function billingRoutes(services: Services) {
   const { ballast, customerOf, steps } = services;
   const packOf = ({ body }: Request) => {
     const pack = choice(body, "pack", Object.keys(packs) as PackName[]);
-    checkShownPrice(body, packs[pack].price);
+    checkShownOffer(body, packs[pack]);
     return pack;
   };
   const me = (request: Request) => {
@@ -67,7 +67,7 @@ function billingRoutes(services: Services) {
       response.json({ repeated: await buyPack(services, me(request), packOf(request), orderNumber(body), shown(body, "card")) });
     })
     .put("/plan", async (request, response) => {
-      checkShownPrice(request.body, plan.price);
+      checkShownOffer(request.body, plan);
       await subscribe(services, me(request), { card: shown(request.body, "card"), start: shown(request.body, "start") });
       response.json({});
     })

@@ -7,6 +7,7 @@ import { promisify } from "node:util";
 import { Ballast } from "ballastdb";
 import { type BrowserContextOptions, chromium, type Locator, type Page, type Route } from "playwright-core";
 import { startProduct } from "../demo/product.ts";
+import { packs } from "../src/catalog.ts";
 import { renewPlans } from "../src/plan.ts";
 import { bookDispute, resume, suspend, unsuspend } from "../src/support.ts";
 import { newCustomer, until } from "./helpers.ts";
@@ -250,7 +251,7 @@ test("a customer chooses no price, and no terms that charge her card again and a
   assert.equal((await send(page, "POST", "/billing/packs", { pack: "small", order: "1", price: "0.01" })).status, 409);
   await send(page, "PUT", "/billing/auto-recharge", { ...terms, amount: "1", count_cap: null });
   await until(async () => (await hal.balance()) === "1050");
-  await send(page, "POST", "/billing/packs", { pack: "small", order: "1", credits: "99999" });
+  await send(page, "POST", "/billing/packs", { pack: "small", order: "1", amount: "99999" });
   const prices = [...product.payments.values()].slice(before).map(({ price }) => price);
   assert.deepEqual([prices, await hal.balance()], [["10.00", "10.00"], "2050"]);
 
@@ -525,6 +526,45 @@ test("a payment without an answer is under way on every device, and the server f
   await otherDevice.getByText("3,500").waitFor();
   assert.deepEqual([val.paid().length, await textOf(otherDevice.locator("#notices"))], [2, ""]);
   await bookDispute(ballast, val.paid()[0]!.reference);
+});
+
+test("a form that was filled in before the catalog changed saves and buys nothing", async (t) => {
+  const wil = await newCustomer(product, "wil");
+  const page = await open(t, wil.link);
+  await page.getByRole("switch").check();
+  await button(page, "Buy credits").click();
+  const { small } = structuredClone(packs);
+  t.after(() => Object.assign(packs.small, small));
+  packs.small.credits = "800";
+  await button(page, "Pay $10.00").click();
+  await page.locator("#buy[aria-busy=false]").waitFor({ state: "attached" });
+  const paid = wil.paid();
+  await page.keyboard.press("Escape");
+
+  Object.assign(packs.small, small, { price: "12.00" });
+  await ballast.debit("wil", "1");
+  await returnTo(page);
+  await page.locator("#balance").getByText(/99$/).waitFor();
+  assert.equal(await textOf(page.locator("select[name=pack] option:checked")), "1,000 credits for $10.00");
+  await button(page, "Save").click();
+  await page.locator("#recharge[aria-busy=false]").waitFor();
+  assert.deepEqual([paid, (await wil.overview()).recharge.terms], [[], undefined]);
+});
+
+test("a plan whose payment is under way can be cancelled", async (t) => {
+  const wyn = await newCustomer(product, "wyn");
+  t.mock.method(console, "error", () => {});
+  t.mock.method(product.services, "checkout", () => Promise.reject(new Error("timeout")));
+  await wyn.call("PUT", "/billing/plan");
+  const page = await open(t, wyn.link);
+  await shows(page, "This month's payment is under way");
+  assert.ok(await button(page, "Cancel plan").isEnabled());
+  await button(page, "Cancel plan").click();
+  await dialog(page).getByRole("button", { name: "Cancel plan" }).click();
+  await shows(page, "Your plan is cancelled.");
+  t.mock.restoreAll();
+  await product.collect();
+  assert.deepEqual(wyn.paid(), []);
 });
 
 test("an order that never left the browser is dropped", async (t) => {

@@ -2,10 +2,12 @@
 // a test advances it. Each test has customers of its own.
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Ballast } from "ballastdb";
 import { startCluster } from "ballastdb/testing";
 import { startProduct } from "../demo/product.ts";
-import { plan as offer } from "../src/catalog.ts";
+import { packs, plan as offer } from "../src/catalog.ts";
+import { saveCard, startAutoRecharge, stopAutoRecharge } from "../src/customers.ts";
 import { authenticate } from "../src/keys.ts";
 import { mailEvent } from "../src/mails.ts";
 import { buyPack } from "../src/packs.ts";
@@ -40,6 +42,7 @@ const mailed = (customer: string, text: string) => until(() => log.some((line) =
 const lastPayment = () => [...product.payments.values()].at(-1)!;
 const renew = () => renewPlans(product.services, product.services.sendMail);
 const loseAnswer: Checkout = (payment) => product.services.checkout(payment).then(() => Promise.reject(new Error("timeout")));
+const isDown: Checkout = () => Promise.reject(new Error("timeout"));
 const recharge = { pack: "small", threshold: "500", limit: "2" };
 
 test("the trial warns before it ends, and then expires", async () => {
@@ -138,7 +141,7 @@ test("a month whose payment has no answer is paid once, and arrives by itself", 
 test("a month whose payment has no answer arrives although the plan is stopped, and no stopped plan is charged", async () => {
   const customers = await Promise.all(["abe", "bea", "ben", "cal"].map((id) => newCustomer(product, id)));
   for (const id of ["abe", "bea", "ben"]) await assert.rejects(subscribe({ ...product.services, checkout: loseAnswer }, id), /timeout/);
-  await assert.rejects(subscribe({ ...product.services, checkout: () => Promise.reject(new Error("timeout")) }, "cal"), /timeout/);
+  await assert.rejects(subscribe({ ...product.services, checkout: isDown }, "cal"), /timeout/);
   await ballast.setFrozen("bea", true, { suspended: true });
   await customers[2]!.call("DELETE", "/billing/plan");
   for (const id of ["abe", "cal"]) await suspend(ballast, id);
@@ -158,7 +161,6 @@ test("a pack whose payment has no answer is paid once, although the processor ha
 
 test("the server finishes a pack without an answer, and charges only the card that the customer has agreed to", async () => {
   const customers = await Promise.all(["pia", "pit", "poe"].map((id) => newCustomer(product, id)));
-  const isDown = () => Promise.reject(new Error("timeout"));
   await assert.rejects(buyPack({ ...product.services, checkout: loseAnswer }, "pia", "small", 1), /timeout/);
   for (const id of ["pit", "poe"]) await assert.rejects(buyPack({ ...product.services, checkout: isDown }, id, "small", 1), /timeout/);
   for (const customer of [customers[0]!, customers[2]!]) await customer.call("PUT", "/demo/card", { card: "visa-0002" });
@@ -168,6 +170,83 @@ test("the server finishes a pack without an answer, and charges only the card th
   await mailed("poe", "nothing was charged. Your card has changed.");
   assert.deepEqual((await customers[0]!.call("POST", "/billing/packs", { pack: "large", order: 1 })).body, { repeated: true });
   assert.equal(customers[0]!.paid().length, 1);
+});
+
+test("only the card that the customer has agreed to pays a first month, and her present card pays a renewal", async () => {
+  const [sal, sue] = [await newCustomer(product, "sal", "visa-0002"), await newCustomer(product, "sue", "visa-0002")];
+  await assert.rejects(subscribe({ ...product.services, checkout: isDown }, "sal"), /timeout/);
+  await subscribe({ ...product.services, checkout: (payment) => product.services.checkout({ ...payment, card: "visa-4242" }) }, "sue");
+  for (const customer of [sal, sue]) await customer.call("PUT", "/demo/card", { card: "visa-4242" });
+  await ballast.advanceClock({ by: "32d" });
+  await renew();
+  assert.deepEqual([sal.paid().length, (await sal.overview()).plan.active, sue.paid().length], [0, false, 2]);
+  await mailed("sal", "plan has stopped. Your card has changed.");
+
+  await sal.call("PUT", "/billing/plan", { card: "visa-4242" });
+  assert.deepEqual([sal.paid().length, await sal.balance()], [1, "2000"]);
+});
+
+test("a return within a month that is paid renews with the present card", async () => {
+  const sid = await newCustomer(product, "sid", "visa-0002");
+  await assert.rejects(subscribe({ ...product.services, checkout: isDown }, "sid"), /timeout/);
+  await sid.call("DELETE", "/billing/plan");
+  await ballast.setLabels("sid", { labels: { paid_until: new Date(Date.parse((await ballast.getClock()).time) + 1000).toISOString() } });
+  await sid.call("PUT", "/billing/plan");
+  await sid.call("PUT", "/demo/card", { card: "visa-4242" });
+  await ballast.advanceClock({ by: "1s" });
+  await renew();
+  assert.equal(sid.paid().length, 1);
+});
+
+test("nobody pays for fewer credits than the page has shown", async (t) => {
+  const tam = await newCustomer(product, "tam");
+  const [pack, month] = [{ ...packs.small }, { ...offer }];
+  t.after(() => [Object.assign(packs.small, pack), Object.assign(offer, month)]);
+  packs.small.credits = offer.credits = "800";
+  const answers = [
+    await tam.call("POST", "/billing/packs", { pack: "small", order: 1, ...pack }),
+    await tam.call("PUT", "/billing/plan", month),
+    await tam.call("PUT", "/billing/auto-recharge", { ...recharge, ...pack }),
+  ];
+  assert.deepEqual([answers.map(({ status }) => status), tam.paid()], [[409, 409, 409], []]);
+});
+
+test("a second tab that has chosen another pack does not pay for the one that is under way", async () => {
+  const ted = await newCustomer(product, "ted");
+  await assert.rejects(buyPack({ ...product.services, checkout: isDown }, "ted", "large", 1), /timeout/);
+  const { status, body } = await ted.call("POST", "/billing/packs", { pack: "small", order: 1 });
+  assert.deepEqual([status, ted.paid()], [409, []]);
+  assert.match(body.error!, /Your order of 10000 credits is under way/);
+  await product.collect();
+  assert.deepEqual(ted.paid().map(({ price }) => price), ["80.00"]);
+});
+
+test("auto-recharge has the card that the page names, after a request that fails halfway or meets another", async (t) => {
+  t.after(() => Promise.all(["una", "ula"].map((id) => stopAutoRecharge(ballast, id)))); // later tests count the payments
+  const cardsOf = async (id: string) => [(await ballast.getAccount(id)).labels?.card, (await ballast.getTopUpPolicy(id)).policy?.payment_reference];
+  await (await newCustomer(product, "una")).call("PUT", "/billing/auto-recharge", { ...recharge, threshold: "100" });
+  const read = t.mock.method(ballast, "getTopUpPolicy", () => Promise.reject(new Error("timeout")));
+  await assert.rejects(saveCard(ballast, "una", "visa-0002"), /timeout/);
+  read.mock.restore();
+
+  await newCustomer(product, "ula");
+  const setPolicy = ballast.setTopUpPolicy.bind(ballast);
+  let saving = Promise.resolve();
+  const setPolicyLate: typeof setPolicy = async (...request) => {
+    saving = saveCard(ballast, "ula", "visa-0002");
+    await Promise.race([saving, sleep(500)]); // the card may wait for its turn
+    return setPolicy(...request);
+  };
+  t.mock.method(ballast, "setTopUpPolicy", setPolicyLate, { times: 1 });
+  await startAutoRecharge(ballast, "ula", "small", "100", "1");
+  await saving;
+  assert.deepEqual([await cardsOf("una"), await cardsOf("ula")], [["visa-4242", "visa-4242"], ["visa-0002", "visa-0002"]]);
+});
+
+test("no card pays for a month that the account has too many labels to record", async () => {
+  const vin = await newCustomer(product, "vin");
+  await ballast.setLabels("vin", { labels: Object.fromEntries(Array.from({ length: 9 }, (_, i) => [`crm_${i}`, "yes"])) });
+  assert.deepEqual([(await vin.call("PUT", "/billing/plan")).status, vin.paid()], [409, []]);
 });
 
 test("a month that is refused after its payment arrives later", async () => {
