@@ -43,7 +43,9 @@ func TestOnlyAKnownTokenSeesTheMembersWithoutALeader(t *testing.T) {
 		Client:   func(string) (*client.Client, func(), error) { return silent, func() {}, nil },
 		Caller:   func(*http.Request) (string, error) { return "", nil },
 		Describe: func(token string) (string, bool) { return names[token], false },
-		Members:  func() []*ballastv1.Member { return []*ballastv1.Member{{Id: "2", Name: "node-2", ClientAddress: "127.0.0.1:27002"}} },
+		Members: func() []*ballastv1.Member {
+			return []*ballastv1.Member{{Id: "2", Name: "node-2", ClientAddress: "127.0.0.1:27002"}}
+		},
 	})
 	for token, want := range map[string]bool{"known": true, "made-up": false} {
 		r, w := httptest.NewRequestWithContext(t.Context(), http.MethodGet, clusterPath, nil), httptest.NewRecorder()
