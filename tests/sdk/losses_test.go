@@ -43,6 +43,9 @@ func TestAnotherProcessRepeatsAPendingCharge(t *testing.T) {
 			return func(p *play) {
 				raised := p.expect(call{Call: "finish", Job: "job", Amount: "0.40"}, pending)
 				p.blames(raised, "PendingChargeError")
+				if p.title == "python" || p.title == "typescript" { // a block reports its pending charge when it ends
+					p.expect(call{Call: "leave", Job: "job"}, done)
+				}
 				loss := p.expect(call{Call: "loss"}, done)
 				p.equal("the loss", loss.Message, fmt.Sprint(p.id("job"), " 7 ", when.Format(time.DateOnly)))
 				p.equal("the loss's request", loss.Request, raised.Request)
