@@ -70,17 +70,19 @@ func (s *Server) nameMembers(w http.ResponseWriter, r *http.Request) {
 // path. Each answer to a library names the member's cluster.
 func checkPin(own clusterpin.Pin, next http.Handler) http.Handler {
 	ownText := own.String()
+	refuses := func(pin string) bool { return pin != "" && !own.Admits(pin) }
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		pin, handler := r.Header.Get(clusterHeader), next
+		inHeader, inPath, handler := r.Header.Get(clusterHeader), "", next
 		if rest, isPinned := strings.CutPrefix(r.URL.Path, pinnedPath); isPinned {
-			if pinInPath, path, _ := strings.Cut(rest, "/"); pinInPath != "" && strings.HasPrefix(path, "v1/") {
-				pin, handler = pinInPath, http.StripPrefix(pinnedPath+pinInPath, next)
+			if pin, path, _ := strings.Cut(rest, "/"); pin != "" && strings.HasPrefix(path, "v1/") {
+				inPath, handler = pin, http.StripPrefix(pinnedPath+pin, next)
 			}
 		}
-		if pin != "" || r.Header.Get(givenHeader) != "" {
+		if inHeader != "" || inPath != "" || r.Header.Get(givenHeader) != "" {
 			w.Header().Set(clusterHeader, ownText)
 		}
-		if pin != "" && !own.Admits(pin) {
+		// A URL keeps the epoch in which it was learned, so the header may have a later one.
+		if refuses(inHeader) || refuses(inPath) {
 			(&problem{http.StatusServiceUnavailable, "unavailable", "Nothing was done, because " + clusterpin.Refusal + ".", nil}).write(w)
 			return
 		}

@@ -55,6 +55,9 @@ func TestARequestThatNamesItsClusterIsServedOnlyThere(t *testing.T) {
 			t.Errorf("a credit for %q gets %d %s, with %v", pin, a.status, a.body, a.header)
 		}
 	}
+	if a := s.ask("GET", "/cluster/"+own+"/v1/clock", "", "Ballast-Cluster", id+".1"); a.status != 503 {
+		t.Errorf("a caller that knows a later epoch gets %d at a URL that it has learned before", a.status)
+	}
 	if a := s.ask("GET", "/v1/accounts/pinned", ""); !strings.Contains(a.body, `"available":"1.00"`) {
 		t.Errorf("the account is %s", a.body)
 	}
