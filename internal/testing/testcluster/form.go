@@ -38,6 +38,9 @@ func Start(t testing.TB, options Options) *Cluster {
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Log(c.Logs(logLines))
+			for _, m := range c.Members {
+				KeepLog(t, m.LogPath())
+			}
 		}
 		if err := c.Close(); err != nil {
 			t.Error(err)
