@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/ballastdb/ballast/client/amount"
+	"github.com/ballastdb/ballast/internal/opid"
 	"github.com/ballastdb/ballast/internal/render"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -74,6 +75,7 @@ func (r *run) checkFloors(ctx context.Context) error {
 		return err
 	}
 	var example *projection
+	var parts partDebts
 	short := 0
 	err = r.eachRow(func(next *row) error {
 		of := projections[next.account]
@@ -85,6 +87,7 @@ func (r *run) checkFloors(ctx context.Context) error {
 		}
 		if of.add(next) && accepted {
 			p.overruns.add(next.line)
+			parts.see(next)
 		}
 		if of.shortLine == next.line {
 			short++
@@ -103,7 +106,33 @@ func (r *run) checkFloors(ctx context.Context) error {
 	if accepted {
 		p.planFileDebts(projections)
 	}
+	parts.report(p)
 	return nil
+}
+
+// partDebts counts the new overruns whose ids end in /part1 to /part3, as some in the exports of
+// old histories do. The cluster refuses the whole request of such an overrun.
+type partDebts struct {
+	count int
+	first row
+}
+
+func (d *partDebts) see(next *row) {
+	if !opid.IsPart([]byte(next.id)) {
+		return
+	}
+	if d.count == 0 {
+		d.first = *next
+	}
+	d.count++
+}
+
+func (d *partDebts) report(p *plan) {
+	if d.count > 0 {
+		p.stop(fmt.Sprintf("a debit that leaves a debt cannot have an id that ends in /part1 to /part3: %s, the first on line %d "+
+			"with the id %q. Give those rows another ending, such as /part-1, and leave the other rows' ids as they are",
+			render.Count(d.count, "row", "rows"), d.first.line, d.first.id))
+	}
 }
 
 // reportShort reports accounts that go below their floor. A file that says credit or debit may hold
