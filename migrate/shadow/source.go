@@ -10,6 +10,7 @@ import (
 
 	"github.com/ballastdb/ballast/client/amount"
 	"github.com/ballastdb/ballast/doors/redis/decimals"
+	"github.com/ballastdb/ballast/internal/opid"
 	"github.com/ballastdb/ballast/migrate/cells"
 	"github.com/ballastdb/ballast/migrate/importer"
 	"github.com/ballastdb/ballast/migrate/reconcile"
@@ -119,6 +120,8 @@ func (n Numbers) change(q queued) record {
 		r.Problem = fmt.Sprintf("the amount of a %s is %s, expected a number without a minus", q.operation, q.amount)
 	case len(q.id) > maxID || !utf8.ValidString(q.id) || strings.ContainsFunc(q.id, unicode.IsControl):
 		r.Problem = fmt.Sprintf("Ballast takes no id such as %.80q: expected up to %d bytes of UTF-8 without control characters", q.id, maxID)
+	case q.operation == charge && opid.IsPart([]byte(q.id)):
+		r.Problem = fmt.Sprintf("Ballast takes no charge with the id %.80q: expected another ending than /part1 to /part3", q.id)
 	default:
 		r.ID = q.id
 	}

@@ -28,6 +28,18 @@ func TestNumbersAsProgramsWriteThem(t *testing.T) {
 	}
 }
 
+// The cluster refuses the whole request of such a charge, and the shadow would get no further.
+func TestChargeUnderAPartsIDIsNotSent(t *testing.T) {
+	for _, c := range []struct {
+		operation, id string
+		isSent        bool
+	}{{charge, "call/part1", false}, {charge, "call/part4", true}, {debit, "call/part1", true}} {
+		if r := (Numbers{}).change(queued{c.operation, "ann", "1", c.id, "5", "4"}); (r.Problem == "") != c.isSent {
+			t.Errorf("%+v: %+v", c, r)
+		}
+	}
+}
+
 // A record must come back from the state's file as it was, or a restart would send other
 // operations.
 func FuzzChange(f *testing.F) {
