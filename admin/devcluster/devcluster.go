@@ -19,6 +19,7 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/durable"
 	"github.com/ballastdb/ballast/internal/flock"
+	"github.com/ballastdb/ballast/internal/version"
 	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -232,6 +233,7 @@ func (m *Member) writeConfig(config Config, cluster uuid.UUID, peers []string) e
 		Permit          string `toml:"permit"`
 		LogFormat       string `toml:"log_format"`
 		ClockStepLimit  string `toml:"clock_step_limit"` // a laptop may sleep for any time
+		Revision        string `toml:"config_revision"`  // what a new release writes differently is no drift
 		ListenHost      string `toml:"listen_host,omitempty"`
 		WithoutTLS      string `toml:"listen_without_tls,omitempty"`
 		CA              string `toml:"tls_ca,omitempty"`
@@ -240,7 +242,7 @@ func (m *Member) writeConfig(config Config, cluster uuid.UUID, peers []string) e
 	}{
 		m.DataDir(), m.ClientAddress, m.MemberAddress, m.OperatorAddress, m.HTTPAddress, m.RedisAddress,
 		cluster.String(), m.Name, strings.Join(peers, ","), "operator",
-		"text", "unlimited", config.ListenHost, withoutTLS, m.tls.CA, m.tls.Certificate, m.tls.Key,
+		"text", "unlimited", version.Release(), config.ListenHost, withoutTLS, m.tls.CA, m.tls.Certificate, m.tls.Key,
 	})
 	if err != nil {
 		return err

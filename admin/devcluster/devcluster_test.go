@@ -17,6 +17,8 @@ import (
 	"uuid"
 
 	"go.uber.org/goleak"
+
+	"github.com/ballastdb/ballast/internal/version"
 )
 
 // The test's own program plays ballastd: what it does is said by its environment.
@@ -311,7 +313,7 @@ func TestConfigFile(t *testing.T) {
 	want := fmt.Sprintf("# Written by ballast dev at every start.\ndata_dir = %q\nclient_address = \"127.0.0.1:7401\"\n"+
 		"member_address = \"127.0.0.1:7411\"\noperator_address = \"127.0.0.1:7421\"\nhttp_address = \"127.0.0.1:7431\"\nredis_address = "+
 		"\"127.0.0.1:7441\"\ncluster_id = %q\nname = \"node-1\"\npeers = \"127.0.0.1:7411,127.0.0.1:7412\"\npermit = \"operator\"\n"+
-		"log_format = \"text\"\nclock_step_limit = \"unlimited\"\n", m.DataDir(), cluster)
+		"log_format = \"text\"\nclock_step_limit = \"unlimited\"\nconfig_revision = %q\n", m.DataDir(), cluster, version.Release())
 	if err != nil || string(got) != want {
 		t.Fatalf("%s, %v; want %s", got, err, want)
 	}
