@@ -150,7 +150,7 @@ func TestColleaguesRefundTheSameCharge(t *testing.T) {
 	s.signInAs("eve")
 	refund := s.link(s.read("?q=ann"), "Refund")
 	first, second := s.read(refund), s.read(refund)
-	s.send("refund", fieldsOf(first, "amount", "10", "reason", "outage"), 200, "10.00 USD was refunded to ann")
+	s.send("refund", fieldsOf(first, "amount", "10", "reason", "outage"), 200, "A refund of 10.00 USD was made to ann")
 	stopped := s.send("refund", fieldsOf(second, "amount", "10", "reason", "outage"), 409, "Nothing was done", "Refunded before 10.00 USD")
 	again := s.read(s.link(stopped, "Change"), "!Nothing was done")
 	tooMuch := fieldsOf(again, "amount", "30.01", "reason", "outage", "review", "yes")
@@ -174,7 +174,7 @@ func TestReviewKnowsOfEndedGrants(t *testing.T) {
 	s.read(form+"6", "Balance of acme 94.00 → 100.00", "!at once")
 	review := s.read(form+"7", "Balance of acme 94.00 → 100.00", "1.00 USD of it is revoked at once", "has that money already",
 		"!give goodwill credit")
-	s.send("refund", fieldsOf(review), 200, "7.00 USD was refunded to acme", "Available to acme, which pays 100.00")
+	s.send("refund", fieldsOf(review), 200, "A refund of 7.00 USD was made to acme", "Available to acme, which pays 100.00")
 }
 
 // Only for credit that has expired does the review advise goodwill credit.
@@ -182,12 +182,15 @@ func TestReviewKnowsOfExpiredCredit(t *testing.T) {
 	s := open(t)
 	s.customer("acme")
 	trial := client.GrantTerms{Expires: client.Expiry{In: time.Second}}
-	results, err := s.client.Submit(t.Context(), client.Group(client.NewCreateGrant("acme", 400, trial), client.NewDebit("acme", 400))...)
+	debit := client.NewDebit("acme", 400, client.WithReference("run"))
+	results, err := s.client.Submit(t.Context(), client.Group(client.NewCreateGrant("acme", 400, trial), debit)...)
 	must(t, err)
 	charge := results[1].GetSequence()
 	s.signInAs("eve")
 	form := fmt.Sprintf("refund?account=acme&entry=%d&reason=outage&review=yes&amount=4", charge)
-	s.expect(s.await(form, "4.00 USD of it came from grants that have ended"), "give goodwill credit", "!revoked at once")
+	s.expect(s.await(form, "4.00 USD of it came from grants that have ended"), "give goodwill credit", "!revoked at once",
+		"Refund 4.00 USD (4.00 USD lost at once)")
+	s.read("refund-reference?account=acme&reference=run", "Refund 4.00 USD (4.00 USD lost at once)")
 }
 
 // After a downgrade, a refund returns money in place of credit.
@@ -220,7 +223,7 @@ func TestReceiptOfARunNamesTheMoneyThatGoesBack(t *testing.T) {
 	plan(100, 10, client.WithProrate())
 	s.signInAs("eve")
 	form := fieldsOf(s.read("refund-reference?account=acme&reference=run"), "reason", "It failed")
-	for _, done := range []string{"Done. 400.00 USD", "This was done already"} {
+	for _, done := range []string{"Done. A refund of 400.00 USD", "This was done already"} {
 		s.send("refund-reference", form, 200, done, "of it is revoked at once", "of the price is booked as returned")
 	}
 }

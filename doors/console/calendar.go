@@ -98,6 +98,10 @@ func (c calendar) Left(until int64) string { return left(time.Unix(0, until).Sub
 func (c calendar) Past(at int64) bool { return at <= c.Now.UnixNano() }
 
 // style writes the amounts of a text without needless zeros, and its times in the page's zone.
+// They always have a year, because the text may stand in a row of another year.
 func (c calendar) style() activity.Style {
-	return activity.Style{Amount: amountText, Time: func(at int64) string { return c.text(at, minuteLayout) }}
+	withYear := func(at int64) string {
+		return time.Unix(0, at).In(c.Now.Location()).Format("2 Jan 2006" + minuteLayout)
+	}
+	return activity.Style{Amount: amountText, Time: withYear}
 }

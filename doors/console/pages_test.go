@@ -71,8 +71,8 @@ var readersPages = map[string][]string{
 func writersForms(charge uint64) [][3]string {
 	const filledIn = "?account=ann&reason=sorry&review=yes"
 	return [][3]string{
-		{fmt.Sprint("refund", filledIn, "&amount=2&entry=", charge), "invoice-1", "2.00 USD was refunded to ann"},
-		{"refund-reference" + filledIn + "&reference=invoice-1", ".00 USD of 1 charge", "5.00 USD was refunded to ann"},
+		{fmt.Sprint("refund", filledIn, "&amount=2&entry=", charge), "invoice-1", "A refund of 2.00 USD was made to ann"},
+		{"refund-reference" + filledIn + "&reference=invoice-1", ".00 USD of 1 charge", "A refund of 5.00 USD was made to ann"},
 		{"goodwill" + filledIn + "&amount=3", "3.00 USD", "3.00 USD of goodwill credit was given to ann"},
 		{"release" + filledIn + "&hold=job", "render-9", "The hold of 2.50 USD on ann was released"},
 		{"suspend" + filledIn, "What will happen", "ann was suspended"},

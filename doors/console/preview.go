@@ -45,10 +45,9 @@ func (f *form) preview(v *pageRequest, ops []*ballastv1.Operation) error {
 
 // describeReturn says what becomes of the credit that refunds or a release give back.
 func describeReturn(text func(int64) string, scale uint32, results ...*ballastv1.Result) (effects []string) {
-	var expired, revoked int64
+	var revoked int64
 	returned := map[string]int64{} // by currency
 	for _, result := range results {
-		expired += result.GetEffect().GetExpired()
 		for _, change := range result.GetEffect().GetChanges() {
 			revoked += change.GetRevoked()
 			if change.GetRefund() != 0 {
@@ -69,9 +68,17 @@ func describeReturn(text func(int64) string, scale uint32, results ...*ballastv1
 		}
 		effects = append(effects, money+" of the price is booked as returned. Refund that money once, with your payment processor.")
 	}
-	if expired > 0 {
-		effects = append(effects, text(expired)+" of it came from grants that have ended, and is lost at once. "+
+	if expired := expiredOf(results); expired > 0 {
+		effects = append(effects, text(expired)+" of it came from grants that have ended. That part is lost at once, and cannot be spent. "+
 			"To give the customer that part too, give goodwill credit.")
 	}
 	return effects
+}
+
+// expiredOf returns how much of the credit that comes back is lost at once, in minor units.
+func expiredOf(results []*ballastv1.Result) (expired int64) {
+	for _, result := range results {
+		expired += result.GetEffect().GetExpired()
+	}
+	return expired
 }

@@ -87,7 +87,7 @@ func (v *pageRequest) describeRefunds(page *customer, e *ballastv1.Entry) (err e
 	for _, refund := range refunds {
 		totals.add(refund.GetCreditAccount(), refund.GetAmount(), v.moneyOf(refund))
 	}
-	done.Text = totals.join("%s was refunded to %s.", " ")
+	done.Text = totals.join("A refund of %s was made to %s.", " ")
 	done.Several = len(refunds) > 1
 	results, err := v.resultsOf(refunds)
 	v.omit("What became of the refunded credit", err)

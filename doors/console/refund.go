@@ -117,15 +117,24 @@ func planRefundOfCharge(_ *pageRequest, f *form, parts []charge) (ops []*ballast
 			planned, ops = planned+share, append(ops, part.refund(share))
 		}
 	}
-	f.Button = "Refund " + f.text(units)
-	f.Effects = append([]string{f.text(units) + " goes" + whereRefundsGo}, last.takenFrom()...)
+	f.Button = f.refundButton(units, 0)
+	f.Effects = append([]string{"The refund of " + f.text(units) + " goes" + whereRefundsGo}, last.takenFrom()...)
 	f.describe = func(preview *ballastv1.PreviewResponse) {
 		f.Effects = append(f.Effects, describeReturn(f.text, first.GetScale(), preview.GetResults()...)...)
+		f.Button = f.refundButton(units, expiredOf(preview.GetResults()))
 		outcomes := preview.GetOutcomes()
 		before, after := outcomes[0].GetBefore().GetAccount(), outcomes[0].GetAfter().GetAccount()
 		f.Changes = []change{{"Balance of " + before.GetId(), before.GetPosted(), after.GetPosted()}}
 	}
 	return ops, nil
+}
+
+// refundButton names the part that has expired, because the customer does not gain that part.
+func (f *form) refundButton(units, expired int64) string {
+	if expired == 0 {
+		return "Refund " + f.text(units)
+	}
+	return "Refund " + f.text(units) + " (" + f.text(expired) + " lost at once)"
 }
 
 const whereRefundsGo = " back to where the charge took it from. No money is paid out to a card or a bank."

@@ -135,7 +135,7 @@ func (f *form) describeReferenceRefund(preview *ballastv1.ReferenceRefund) {
 	}
 	sum := f.text(preview.GetAmount())
 	f.Facts = append(f.Facts, fact{Name: "Left to refund", Value: sum + " of " + plural(int(preview.GetCharges()), "charge")})
-	f.Button = "Refund " + sum
+	f.Button = f.refundButton(preview.GetAmount(), preview.GetExpired())
 	lost := &ballastv1.Result{Effect: &ballastv1.Effect{Expired: new(preview.GetExpired()), Changes: preview.GetChanges()}}
 	f.Effects = append([]string{"What is left of each charge goes" + whereRefundsGo}, describeReturn(f.text, preview.GetScale(), lost)...)
 	if preview.GetEstimated() {

@@ -24,13 +24,13 @@ func TestOneFormRefundsARun(t *testing.T) {
 	form = s.send("refund-reference", fieldsOf(form, "reason", "It failed"), 409, "Check the new sum", "Refund 7.00 USD")
 	s.read("?q=ann", "Available 92.50")
 	s.send("refund-reference", fieldsOf(form, "reason", "It failed"), 200,
-		"Done. 7.00 USD was refunded to ann", "Refunded 7.00 Net 0.00", "Available 99.50", "It failed")
+		"Done. A refund of 7.00 USD was made to ann", "Refunded 7.00 Net 0.00", "Available 99.50", "It failed")
 	s.read(search, "!Refund all")
 	s.read(path, "All charges with this reference have been refunded")
 
 	s.do(client.NewDebit("ann", 800, run))
 	s.send("refund-reference", fieldsOf(form, "reason", "It failed"), 200, "This was done already", "Available 91.50")
-	s.send("refund-reference", fieldsOf(form, "reason", "Another tab"), 200, "This was done already", "7.00 USD was refunded")
+	s.send("refund-reference", fieldsOf(form, "reason", "Another tab"), 200, "This was done already", "A refund of 7.00 USD")
 	s.read("?q=ann", "Available 91.50")
 	s.read("refund-reference?account=ann&reference=run-98", "no charge with this reference")
 }
@@ -46,11 +46,11 @@ func TestAnOldFormLeavesANewerRunOfTheSameSum(t *testing.T) {
 	s.signInAs("eve")
 	const path = "refund-reference?account=ann&reference=run"
 	first, second := s.read(path), s.read(path)
-	s.send("refund-reference", fieldsOf(first, "reason", "It failed"), 200, "Done. 3.00 USD", "Available 100.00")
+	s.send("refund-reference", fieldsOf(first, "reason", "It failed"), 200, "Done. A refund of 3.00 USD", "Available 100.00")
 	charge()
 	second = s.send("refund-reference", fieldsOf(second, "reason", "It failed"), 409, "Nothing was done", "Refunded before 3.00 USD")
 	s.read("?q=ann", "Available 97.00")
-	s.send("refund-reference", fieldsOf(second, "reason", "It failed again"), 200, "Done. 3.00 USD", "Available 100.00")
+	s.send("refund-reference", fieldsOf(second, "reason", "It failed again"), 200, "Done. A refund of 3.00 USD", "Available 100.00")
 }
 
 func TestAColleagueFinishesTheRefundOfARun(t *testing.T) {
@@ -66,7 +66,7 @@ func TestAColleagueFinishesTheRefundOfARun(t *testing.T) {
 	must(t, err)
 
 	form := s.read("refund-reference?account=ann&reference=run&id="+id, "This refund has begun", "Refund 1.00 USD")
-	s.send("refund-reference", fieldsOf(form), 200, "Done. 3.00 USD was refunded to ann", "by eve", "Available 100.00")
+	s.send("refund-reference", fieldsOf(form), 200, "Done. A refund of 3.00 USD was made to ann", "by eve", "Available 100.00")
 }
 
 func (s *site) idOf(sequence uint64) string {

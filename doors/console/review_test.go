@@ -74,7 +74,7 @@ func refundOfAnOverrun(s *site) {
 	both := fmt.Sprintf("13.80 USD, entry #%d, with 3.80 USD above its hold in entry #%d", capture, capture+1)
 	s.review("llm", capture+1, "13.81", both, "At most 13.80")
 	review := s.review("llm", capture, "5", both, "86.20 → 91.20")
-	s.send("refund", fieldsOf(review), 200, "5.00 USD was refunded to llm", "Available 91.20", "1.20 of it refunded")
+	s.send("refund", fieldsOf(review), 200, "A refund of 5.00 USD was made to llm", "Available 91.20", "1.20 of it refunded")
 	s.send("refund", fieldsOf(review), 200, "This was done already", "Available 91.20")
 	s.send("refund", fieldsOf(s.review("llm", capture+1, "8.80", "Refunded before 5.00")), 200, "Available 100.00")
 	s.review("llm", s.do(client.NewDebit("llm", 100, client.WithOverrun())), "1", "!above its hold")
@@ -95,7 +95,7 @@ func refundOfAGroup(s *site) {
 	outdated := s.read(form, "Refund a group", "7 IMG from quota", "2.00 USD from studio for code 3", "1.00 USD from studio for code 4",
 		"0.30 USD from studio for code 4", "Total to refund 7 IMG to quota, 3.30 USD to studio", "Refund 4 charges", "!10.00")
 	alone := s.read(s.link(outdated, fmt.Sprint("Refund only entry #", results[2].GetSequence())), "Refund a charge", "!quota")
-	s.send("refund", fieldsOf(alone, "amount", "0.50", "reason", "slow"), 200, "0.50 USD was refunded to studio. It is entry")
+	s.send("refund", fieldsOf(alone, "amount", "0.50", "reason", "slow"), 200, "A refund of 0.50 USD was made to studio. It is entry")
 	review := s.send("refund", fieldsOf(outdated, "reason", "outage"), 409, "Nothing was done", "of which 0.50 USD was refunded before",
 		"2.80 USD to studio")
 
@@ -104,7 +104,7 @@ func refundOfAGroup(s *site) {
 	s.read("?q=studio", "Available 87.20")
 	s.do(client.NewSetFrozen("quota", client.Thawed))
 	again := fieldsOf(s.read(s.link(refused, "Start again")), "reason", "outage")
-	s.send("refund", again, 200, "2.80 USD was refunded to studio. 7 IMG was refunded to quota.", "Available 90.00",
+	s.send("refund", again, 200, "A refund of 2.80 USD was made to studio. A refund of 7 IMG was made to quota.", "Available 90.00",
 		"Each charge has its own refund", "!It is entry")
 	s.send("refund", again, 200, "This was done already", "Available 90.00")
 	s.read("?q=quota", "Available 51", "outage")

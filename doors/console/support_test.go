@@ -81,3 +81,12 @@ func TestEachJournalHasItsOwnFileName(t *testing.T) {
 		}
 	}
 }
+
+// Without its year, the end of a grant that lasts a year would read as the day of its purchase.
+func TestTheEndOfAGrantHasItsYear(t *testing.T) {
+	s := open(t)
+	s.customer("ann")
+	end := time.Now().Add(time.Hour).UTC()
+	s.do(client.NewCreateGrant("ann", 400, client.GrantTerms{Expires: client.Expiry{At: end}}))
+	s.read("?q=ann", "until "+end.Format("2 Jan 2006, 15:04"))
+}

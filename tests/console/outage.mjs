@@ -79,9 +79,9 @@ export const outageCases = {
     assert.equal(await restored.locator("[name=id]").inputValue(), new URL(outage.form).searchParams.get("id"));
 
     while (await button("Try again", tab).count() > 0) await follow(button("Try again", tab));
-    await see("Done. 30.00 USD was refunded to runner", tab);
+    await see("Done. A refund of 30.00 USD was made to runner", tab);
     await follow(restored.locator("main button"));
-    await see("This was done already, and was not done again. 30.00 USD was refunded to runner", restored);
+    await see("This was done already, and was not done again. A refund of 30.00 USD was made to runner", restored);
     assert.equal(await order({ do: "count the refunds", account: "runner" }), 3000);
     assert.equal(await tab.locator(".overview .main dd").innerText(), "99.00 USD");
     await Promise.all([outage.writer, outage.leaving, outage.returning].map((user) => user.tab.context().close()));

@@ -43,9 +43,9 @@ export const supportCases = {
     await second.goto(page.url());
     await page.getByLabel("Reason").fill("It failed");
     await follow(button("Refund 3.00 USD"));
-    await see("Done. 3.00 USD was refunded to back");
+    await see("Done. A refund of 3.00 USD was made to back");
     await order({ do: "charge the run again", account: "back" });
-    const doneBefore = "This was done already, and was not done again. 3.00 USD was refunded to back";
+    const doneBefore = "This was done already, and was not done again. A refund of 3.00 USD was made to back";
     await page.goBack();
     await see(doneBefore);
     await second.getByLabel("Reason").fill("Another reason");

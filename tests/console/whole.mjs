@@ -36,7 +36,7 @@ export const wholeCases = {
     assert.match(await main(), /17\.00 USD of 2 charges/);
     await page.getByLabel("Reason").fill("It failed");
     await follow(button("Refund 17.00 USD"));
-    await see("Done. 17.00 USD was refunded to team");
+    await see("Done. A refund of 17.00 USD was made to team");
   },
 
   async "a refunded charge says so in the matches"() {
@@ -53,7 +53,7 @@ export const wholeCases = {
     await page.getByLabel("Reason").fill("It failed");
     await follow(button("Review"));
     await follow(button("Refund 2.00 USD"));
-    await see("Done. 2.00 USD was refunded to team");
+    await see("Done. A refund of 2.00 USD was made to team");
   },
 
   async "the ranking of a ledger has its closed customers"() {
