@@ -37,7 +37,9 @@ export function onSubmit(id, submit) {
       form.closest("dialog")?.close();
     } catch (error) {
       showError(form, error instanceof Error ? error.message : String(error));
+      /** @type {HTMLElement | null} */ (form.querySelector("h2[autofocus]"))?.focus();
     } finally {
+      if (form.closest("dialog")) ignoreTaps();
       form.ariaBusy = "false";
     }
   };
@@ -57,20 +59,16 @@ export function showTerms(id, text) {
   byId(id).textContent = text;
 }
 
-// The input that opens a dialog must not confirm it. So a dialog takes no taps at first, a held Enter
-// counts once, and index.html gives the focus to an element on which a second Enter does nothing.
+// A second tap or Enter must not confirm a dialog, try a declined card again, or hit what lies beneath.
+// So the page takes no taps for a moment after a dialog opens, gets its answer or closes. A held Enter
+// counts once, and a dialog that opens or fails has the focus on its heading, where Enter does nothing.
 const doubleTapMs = 600;
 let tapTimer = 0;
 
 function ignoreTaps() {
-  setPointerEvents("none");
+  document.body.style.pointerEvents = "none";
   clearTimeout(tapTimer);
-  tapTimer = window.setTimeout(() => setPointerEvents(""), doubleTapMs);
-}
-
-/** @param {string} value */
-function setPointerEvents(value) {
-  for (const dialog of document.querySelectorAll("dialog")) dialog.style.pointerEvents = value;
+  tapTimer = window.setTimeout(() => (document.body.style.pointerEvents = ""), doubleTapMs);
 }
 
 document.addEventListener("keydown", (event) => event.key === "Enter" && event.repeat && event.preventDefault());
@@ -105,4 +103,5 @@ for (const dialog of document.querySelectorAll("dialog")) {
   dialog.querySelector("[data-close]")?.addEventListener("click", () => isBusy() || dialog.close());
   dialog.addEventListener("cancel", (event) => isBusy() && event.preventDefault());
   dialog.addEventListener("close", () => isBusy() && dialog.showModal()); // browsers obey a second Escape
+  dialog.addEventListener("close", ignoreTaps);
 }

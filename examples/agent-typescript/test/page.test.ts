@@ -491,6 +491,49 @@ test("the input that opens a dialog never confirms it", async (t) => {
   assert.deepEqual([sent, tia.paid()], [["/billing/keys"], []]);
 });
 
+/** Taps a dialog's button, and again at the same place after the answer. The page's clock stands still in between. */
+async function tapTwice(page: Page, name: string, answered: () => Promise<unknown>) {
+  const target = dialog(page).getByRole("button", { name, exact: true });
+  await target.tap({ trial: true });
+  const { x, y } = (await target.boundingBox())!;
+  await page.clock.pauseAt(await page.evaluate(() => Date.now() + 60_000));
+  await page.touchscreen.tap(x + 10, y + 10);
+  await answered();
+  await page.evaluate(() => document.body.addEventListener("click", () => (document.title = "tapped"), { once: true }));
+  await page.touchscreen.tap(x + 10, y + 10);
+  assert.notEqual(await page.title(), "tapped", `The second tap on ${name} has reached the page.`);
+  await page.clock.resume();
+}
+
+test("a second tap or Enter does not try a declined card again", async (t) => {
+  const tod = await newCustomer(product, "tod", "visa-0002");
+  for (const [opener, name, form] of [["Buy credits", "Pay $10.00", "#buy"], ["Subscribe", "Subscribe", "#subscribe"]] as const) {
+    const page = await open(t, tod.link, phone);
+    await page.clock.install();
+    await button(page, opener).tap();
+    const answered = () => page.locator(`${form}[aria-busy=false]`).waitFor();
+    await tapTwice(page, name, answered);
+
+    await dialog(page).getByRole("button", { name }).press("Enter");
+    await answered();
+    await page.keyboard.press("Enter");
+    await answered();
+  }
+  assert.deepEqual([...product.payments.keys()].filter((key) => key.startsWith("tod/")), ["tod/pack/1", "tod/pack/2", "tod/plan/1", "tod/plan/2"]);
+});
+
+test("a second tap does not fall through a dialog that closes", async (t) => {
+  const tex = await newCustomer(product, "tex");
+  await tex.call("PUT", "/billing/plan");
+  for (const name of ["Back", "Cancel plan"]) {
+    const page = await open(t, tex.link, phone);
+    await page.clock.install();
+    await button(page, "Cancel plan").tap();
+    await tapTwice(page, name, () => page.locator("#confirm-dialog").waitFor({ state: "hidden" }));
+  }
+  assert.equal((await tex.overview()).plan.active, false);
+});
+
 test("a dialog charges only the card that it names, and keeps the chosen pack", async (t) => {
   const uli = await newCustomer(product, "uli", "visa-0002");
   const page = await open(t, uli.link);
