@@ -8,7 +8,7 @@ import { currency, ledger, packLasts, type PackName, packs } from "./catalog.ts"
 import { HttpError } from "./input.ts";
 import { withLock } from "./lock.ts";
 import type { SendMail } from "./mails.ts";
-import { cardOf, pay, type Shop, UnderWayError } from "./payments.ts";
+import { cardOf, DeclineError, mayBeInFlight, pay, type Shop, UnderWayError } from "./payments.ts";
 import { forCustomer } from "./refusals.ts";
 
 type Terms = Record<"credits" | "price" | "card", string>;
@@ -68,11 +68,13 @@ async function collect(shop: Shop, account: string): Promise<HttpError | undefin
   const end = (labels = {}) => ({ set_labels: { account, labels: { ...labels, pack_order: String(order + 1) }, remove: ["pack", "pack_terms"] } });
   const goods = [pack, end({ pack_paid: String(order) })];
 
+  const wasInFlight = await mayBeInFlight(shop, account, `pack/${order}`);
   let payment: string;
   try {
     payment = await pay(shop, account, `pack/${order}`, price, goods, card);
   } catch (error) {
     if (!(error instanceof HttpError || error instanceof RefusedError)) throw error;
+    if (wasInFlight && !(error instanceof DeclineError)) throw new UnderWayError(error); // only a decline proves that nothing is charged
     await ballast.submitGroup([end()]);
     return forCustomer(error);
   }

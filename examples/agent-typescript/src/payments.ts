@@ -38,10 +38,20 @@ export async function pay(shop: Shop, account: string, order: string, price: str
     if (earlier) return earlier;
     const card = await cardOf(shop.ballast, account, agreedCard);
     await shop.ballast.preview(goods); // a refusal must come before the payment
+    await shop.store.set(["checkout", key], (await shop.ballast.getClock()).time);
     return await shop.checkout({ account, key, card, price });
   } catch (error) {
     throw error instanceof HttpError || error instanceof RefusedError ? error : new UnderWayError(error);
   }
+}
+
+/** A request that has timed out can still reach the processor for this long. */
+const inFlightMs = 10 * 60 * 1000;
+
+/** Reports whether the order's last request to the processor may still become a payment. Ask this before you look for the payment. */
+export async function mayBeInFlight({ ballast, store }: Shop, account: string, order: string) {
+  const sent = await store.get<string>(["checkout", `${account}/${order}`]);
+  return sent !== undefined && Date.parse((await ballast.getClock()).time) - Date.parse(sent) < inFlightMs;
 }
 
 /** Returns the card to charge, or says why no card may be charged. If the customer has agreed to one card, no other is charged. */

@@ -12,7 +12,7 @@ import { currency, ledger, plan, planPriority } from "./catalog.ts";
 import { HttpError } from "./input.ts";
 import { withLock } from "./lock.ts";
 import type { SendMail } from "./mails.ts";
-import { cardOf, DeclineError, pay, type Shop } from "./payments.ts";
+import { cardOf, DeclineError, mayBeInFlight, pay, type Shop } from "./payments.ts";
 import { forCustomer } from "./refusals.ts";
 
 /** A month's credit lasts this much longer, so that no run is refused and no recharge starts while the next month is collected. */
@@ -96,6 +96,7 @@ async function collect(shop: Shop, account: string): Promise<HttpError | undefin
     await ballast.submitGroup([error instanceof DeclineError ? declined : stopPlan(account)]);
     return forCustomer(error);
   }
+  const wasInFlight = state === "stopping" && (await mayBeInFlight(shop, account, order));
   if (state === "stopping") payment = await shop.findPayment(account, `${account}/${order}`);
   if (payment) {
     await ballast.preview(month(payment)); // a refusal of the group would bind the payment's id to these dates, and a later try has others
@@ -103,7 +104,7 @@ async function collect(shop: Shop, account: string): Promise<HttpError | undefin
   } else if (!active && paidUntil && paid_by && (await hasGoneBack(shop, paid_by))) {
     await ballast.setLabels(account, { remove: ["paid_until"] });
   }
-  if (state === "stopping") await ballast.setLabels(account, { remove: ["plan"] });
+  if (state === "stopping" && (payment || !wasInFlight)) await ballast.setLabels(account, { remove: ["plan"] });
 }
 
 /** Reports whether disputes or refunds have taken all of a payment, so that nothing is left to charge back. */

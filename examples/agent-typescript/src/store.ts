@@ -1,6 +1,6 @@
 // Stands in for a table in your database, with a primary key and a JSON column.
 import { createHash, randomUUID } from "node:crypto";
-import { link, mkdir, readFile, rm, writeFile } from "node:fs/promises";
+import { link, mkdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
 export type Store = Awaited<ReturnType<typeof openStore>>;
@@ -32,6 +32,13 @@ export async function openStore(dir: string) {
       } finally {
         await rm(draft);
       }
+    },
+
+    /** Is INSERT ... ON CONFLICT DO UPDATE. */
+    async set(key: string[], value: unknown): Promise<void> {
+      const draft = join(dir, randomUUID());
+      await writeFile(draft, JSON.stringify(value));
+      await rename(draft, fileOf(key));
     },
   };
 }

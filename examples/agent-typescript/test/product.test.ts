@@ -164,12 +164,35 @@ test("the server finishes a pack without an answer, and charges only the card th
   await assert.rejects(buyPack({ ...product.services, checkout: loseAnswer }, "pia", "small", 1), /timeout/);
   for (const id of ["pit", "poe"]) await assert.rejects(buyPack({ ...product.services, checkout: isDown }, id, "small", 1), /timeout/);
   for (const customer of [customers[0]!, customers[2]!]) await customer.call("PUT", "/demo/card", { card: "visa-0002" });
+  await ballast.advanceClock({ by: "10m" });
   await product.collect();
   const states = customers.map(async ({ paid, balance, overview }) => [paid().length, await balance(), (await overview()).purchase.paying]);
   assert.deepEqual(await Promise.all(states), [[1, "1500", false], [1, "1500", false], [0, "500", false]]);
   await mailed("poe", "nothing was charged. Your card has changed.");
   assert.deepEqual((await customers[0]!.call("POST", "/billing/packs", { pack: "large", order: 1 })).body, { repeated: true });
   assert.equal(customers[0]!.paid().length, 1);
+});
+
+test("a charge that is still in flight when its order is stopped buys its credit, and no mail denies it", async (t) => {
+  t.mock.method(console, "error", () => {});
+  const [rex, roy] = [await newCustomer(product, "rex"), await newCustomer(product, "roy")];
+  const inFlight: Parameters<Checkout>[0][] = [];
+  const checkout: Checkout = (payment) => {
+    inFlight.push(payment);
+    return isDown(payment);
+  };
+  await assert.rejects(buyPack({ ...product.services, checkout }, "rex", "small", 1), /timeout/);
+  await assert.rejects(subscribe({ ...product.services, checkout }, "roy"), /timeout/);
+  await rex.call("PUT", "/demo/card", { card: "visa-0002" });
+  await roy.call("DELETE", "/billing/plan");
+  await ballast.advanceClock({ by: "9m" });
+  await product.collect();
+
+  for (const payment of inFlight) await product.services.checkout(payment);
+  await product.collect();
+  const denials = log.filter((line) => line.includes("rex@") && line.includes("nothing was charged"));
+  assert.deepEqual([await rex.balance(), await roy.balance(), denials], ["1500", "2500", []]);
+  assert.equal((await ballast.getAccount("roy")).labels?.plan, undefined);
 });
 
 test("only the card that the customer has agreed to pays a first month, and her present card pays a renewal", async () => {
