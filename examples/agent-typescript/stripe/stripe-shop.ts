@@ -4,7 +4,7 @@ import express, { Router } from "express";
 import Stripe from "stripe";
 import { currency } from "./catalog.ts";
 import { HttpError } from "./input.ts";
-import { finishPurchase } from "./packs.ts";
+import { finishPurchase, purchaseOf } from "./packs.ts";
 import { type Checkout, DeclineError, type Shop } from "./payments.ts";
 import { reviewPlan } from "./plan.ts";
 import { answerError, type Services } from "./server.ts";
@@ -14,7 +14,7 @@ import { stripeDecimals, stripeProcessor } from "./stripe.ts";
 // A charge and a cancel, each tried twice, must fit into the top-up worker's deadline of 37 seconds.
 const stripe = new Stripe(process.env.STRIPE_SECRET_KEY!, { timeout: 8000, maxNetworkRetries: 1 });
 
-/** A card is `cus_.../pm_...`, and an account keeps its `cus_...` for good. */
+/** A card is `cus_.../pm_.../4242`, with its last digits for the page. An account keeps its `cus_...` for good. */
 export function stripeCards(ballast: Shop["ballast"]) {
   const checkout: Checkout = async ({ account, key, card, price }) => {
     const [customer, payment_method] = card.split("/");
@@ -61,8 +61,9 @@ export function stripeRoutes(services: Services) {
     const { status, metadata } = await stripe.paymentIntents.retrieve(intent);
     const { account, key } = metadata;
     if (status !== "succeeded" || !account || !key) return;
-    const finish = key.startsWith(`${account}/pack/`) ? finishPurchase : reviewPlan;
-    await finish(services, services.sendMail, account);
+    const customer = await services.ballast.getAccount(account);
+    if (key === `${account}/pack/${purchaseOf(customer).order}`) await finishPurchase(services, services.sendMail, account);
+    if (key === `${account}/plan/${customer.labels?.plan_order ?? 1}`) await reviewPlan(services, services.sendMail, account);
     if (!(await hasGrant(intent))) tellPerson(`The payment ${intent} of ${account} has bought nothing, because its order had ended. Refund it.`);
   }
 
