@@ -1,5 +1,5 @@
 // Runs the server with its stand-ins, and Ballast's two workers. The demo and the tests share it.
-import { spawn } from "node:child_process";
+import { execFile, spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
@@ -8,6 +8,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
 import type { Ballast } from "ballastdb";
 import { setUpLedger } from "../src/customers.ts";
 import { mailedKinds } from "../src/mails.ts";
@@ -38,7 +39,8 @@ export async function startProduct(ballast: Ballast, endpoints: string, { port =
   await setUpLedger(ballast);
   const dir = await mkdtemp(join(tmpdir(), "agent-"));
   const { payments, ...cards } = simulateCards(log);
-  const { customerOf, linkFor, routes } = simulateSignIn(ballast, log);
+  const hasRealCards = Boolean(replace?.checkout ?? replace?.processor);
+  const { customerOf, linkFor, routes } = simulateSignIn(ballast, log, hasRealCards);
   const newSecret = () => `whsec_${randomBytes(32).toString("base64")}`;
   const services: Services = {
     ballast,
@@ -68,6 +70,12 @@ export async function startProduct(ballast: Ballast, endpoints: string, { port =
     ["sink", "webhook", "--name", "mails", "--url", `${url}/ballast/events`, "--kind", mailedKinds, "--after", "0"],
   ].map((args) => startWorker(args, env));
 
+  /** Returns a link that signs a writer in to the console. */
+  async function consoleLink(user: string) {
+    const { stdout } = await promisify(execFile)("ballast", ["console", "--role", "writer", "--user", user], { env });
+    return stdout.trim();
+  }
+
   const collect = () => Promise.all([renewPlans(services, services.sendMail), finishPurchases(services, services.sendMail)]);
   const everyMinute = setInterval(() => void collect().catch(console.error), 60_000);
 
@@ -87,7 +95,7 @@ export async function startProduct(ballast: Ballast, endpoints: string, { port =
     await ballast.close();
     await rm(dir, { recursive: true, maxRetries: 5 }); // a last webhook may still be writing
   }
-  return { url, services, payments, linkFor, collect, advance, stop };
+  return { url, app, services, hasRealCards, payments, linkFor, consoleLink, collect, advance, stop };
 }
 
 /** Returns the function that stops the worker. A worker that fails prints its log. */

@@ -1,21 +1,33 @@
-// Gives the demo a customer with four weeks of history, by moving the test clock.
+// Gives the demo its customer, and moves the test clock to the present.
+import { randomUUID } from "node:crypto";
 import { saveCard, signUp, startAutoRecharge } from "../src/customers.ts";
 import { authenticate, createKey } from "../src/keys.ts";
 import { buyPack } from "../src/packs.ts";
 import { subscribe } from "../src/plan.ts";
 import { runAgent } from "../src/runs.ts";
 import type { Services } from "../src/server.ts";
+import { testCards } from "./cards.ts";
 
 export const seededDays = 28;
 
 const topics = ["Competitor prices", "Weekly market brief", "Supplier check", "Patent search", "Churn interviews", "Release notes"];
 const runsByWeekday = [0, 2, 3, 2, 4, 2, 1];
 
-/** Returns the secret of one of the customer's keys. */
-export async function seed(services: Services, customer: string, card: string): Promise<string> {
+/** For real cards. The customer has bought nothing and agreed to nothing, so her card is not charged. */
+export async function seedNewCustomer({ ballast }: Services, card?: string) {
+  const customer = `ada-${randomUUID().slice(0, 8)}`; // the processor remembers the orders of earlier starts
+  await ballast.advanceClock({ by: `${seededDays}d` });
+  await signUp(ballast, customer, "ada@example.com");
+  if (card) await saveCard(ballast, customer, card);
+  return { customer, secret: await createKey(ballast, customer, "Production", "4000", "1") };
+}
+
+/** For simulated cards. The customer has four weeks of runs and purchases. */
+export async function seedHistory(services: Services) {
   const { ballast, store, steps } = services;
-  await signUp(ballast, customer, `${customer}@example.com`);
-  await saveCard(ballast, customer, card);
+  const customer = "ada";
+  await signUp(ballast, customer, "ada@example.com");
+  await saveCard(ballast, customer, testCards[0]!);
   const secrets = [await createKey(ballast, customer, "Production", "4000", "1"), await createKey(ballast, customer, "Staging", "1200", "2")];
   const keys = await Promise.all(secrets.map((secret) => authenticate(ballast, secret)));
 
@@ -31,5 +43,5 @@ export async function seed(services: Services, customer: string, card: string): 
     }
   }
   await startAutoRecharge(ballast, customer, "small", "250", "3");
-  return secrets[0]!;
+  return { customer, secret: secrets[0]! };
 }

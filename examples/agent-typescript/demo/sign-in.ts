@@ -8,7 +8,7 @@ import { choice, HttpError, text } from "../src/input.ts";
 import { answerError } from "../src/server.ts";
 import { testCards } from "./cards.ts";
 
-export function simulateSignIn(ballast: Ballast, log: (line: string) => void) {
+export function simulateSignIn(ballast: Ballast, log: (line: string) => void, hasRealCards: boolean) {
   const sessions = new Map<string, string>();
   const customerOf = (request: Request) => sessions.get(/(?:^|; )session=([\w-]+)/.exec(request.get("Cookie") ?? "")?.[1] ?? "");
 
@@ -33,6 +33,7 @@ export function simulateSignIn(ballast: Ballast, log: (line: string) => void) {
     .put("/card", async (request, response) => {
       const customer = customerOf(request);
       if (!customer) throw new HttpError(401, "Please sign in.");
+      if (hasRealCards) throw new HttpError(409, "This form has only simulated cards. Put your processor's form here, or start the demo with CARD.");
       await saveCard(ballast, customer, choice(request.body, "card", testCards));
       response.json({});
     })

@@ -1,25 +1,29 @@
-// npm start: a cluster, the product, a customer with a history, and a prompt for your staff's commands.
+// npm start: a cluster, the product, a customer, and a prompt for your staff's commands.
 import { createInterface } from "node:readline";
 import { startCluster } from "ballastdb/testing";
 import { bookDispute, resume, suspend, unsuspend } from "../src/support.ts";
 import { startProduct } from "./product.ts";
-import { seed, seededDays } from "./seed.ts";
+import { seededDays, seedHistory, seedNewCustomer } from "./seed.ts";
 
 const cluster = await startCluster({ clock: new Date(Date.now() - seededDays * 24 * 60 * 60 * 1000) });
 const { ballast } = cluster;
-const product = await startProduct(ballast, cluster.endpoints, { port: Number(process.env.PORT ?? 3000), log: console.log });
+const product = await startProduct(ballast, cluster.endpoints, {
+  port: Number(process.env.PORT ?? 3000),
+  log: console.log,
+});
 for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => void product.stop().then(cluster.stop).then(() => process.exit()));
-const secret = await seed(product.services, "ada", process.env.CARD ?? "visa-4242");
+const { customer, secret } = await (product.hasRealCards ? seedNewCustomer(product.services, process.env.CARD) : seedHistory(product.services));
 
 console.log(`
-Ada's billing page:  ${product.url}${product.linkFor("ada")}
-Your staff's console: ${cluster.url}/console/?q=ada
+Ada's billing page:  ${product.url}${product.linkFor(customer)}
+Your staff's console: ${await product.consoleLink("anna")}
+  This link works once, within 10 minutes. For a new link, type: console anna
 
 Run the agent with Ada's key:
   curl ${product.url}/v1/runs -H 'Authorization: Bearer ${secret}' \\
     -H 'Content-Type: application/json' -d '{"name": "My first run", "prompt": "Who sells e-bikes?"}'
 
-Type here: suspend ada, unsuspend ada, dispute pay_1, resume ada, or advance 30d.
+Type here: suspend ${customer}, unsuspend ${customer}, dispute ${product.hasRealCards ? "PAYMENT" : "pay_1"}, resume ${customer}, or advance 30d.
 Ctrl-C stops everything, and deletes the data.
 `);
 
@@ -28,6 +32,7 @@ const commands = new Map<string, (argument: string) => Promise<unknown>>([
   ["unsuspend", (customer) => unsuspend(ballast, customer)],
   ["dispute", (payment) => bookDispute(ballast, payment)],
   ["resume", (customer) => resume(ballast, customer)],
+  ["console", (user) => product.consoleLink(user).then(console.log)],
   ["advance", (by) => product.advance(by)],
 ]);
 

@@ -86,8 +86,8 @@ function stateOfPlan({ plan: { active, paidUntil, due, declined }, suspended, di
   return declined ? `Your card was declined for ${plan.name}` : `${plan.name} has ${number(plan.credits)} credits a month`;
 }
 
-/** With a real processor, keep the card's brand and last digits in a label. @param {string} card */
-export const cardName = (card) => `Card ending in ${card.slice(-4)}`;
+/** A card's name may end in its last digits, as `visa-4242` and `cus_.../pm_.../4242` do. @param {string} card */
+export const cardName = (card) => (/[-/]\d{4}$/.test(card) ? `Card ending in ${card.slice(-4)}` : "Your saved card");
 
 /** @typedef {(key: Overview["keys"][number]) => void} KeyAction */
 

@@ -37,6 +37,14 @@ test("the demo's link, its curl command and its prompt work, and it stops cleanl
   const { stdout } = await promisify(execFile)("sh", ["-c", /curl .*\n.*/.exec(output)[0]]);
   assert.equal(before.balance - (await overview()).balance, Number(JSON.parse(stdout).credits));
 
+  const [signIn] = /http:\S+\/console\S+/.exec(output);
+  const [Cookie] = (await fetch(signIn, { redirect: "manual" })).headers.get("Set-Cookie").split(";");
+  assert.match(await (await fetch(new URL("/console/?q=ada", signIn), { headers: { Cookie } })).text(), /<b>anna<\/b>/);
+  let answer = "";
+  demo.stdout.on("data", (text) => (answer += text));
+  demo.stdin.write("console anna\n");
+  await until(() => answer.includes("/console/"));
+
   const effects = {
     "advance 30d": (now) => now.plan.paidUntil > before.plan.paidUntil && Date.parse(now.now) - Date.parse(before.now) === 30 * 24 * 60 * 60 * 1000,
     "suspend ada": (now) => now.suspended,
@@ -68,7 +76,7 @@ async function copyWithStripe(t, address) {
     assert.ok(text.includes(old), `${file} lacks ${old}`);
     await writeFile(join(copy, file), text.replace(old, old + added));
   }
-  for (const [, line, added] of steps.matchAll(/^ (.+)\n\+(.+)$/gm)) await append("demo/product.ts", line, `\n${added}`);
+  for (const [, line, added] of steps.matchAll(/^ (.+)\n\+(.+)$/gm)) await append("demo/start.ts", `\n${line}\n`, `${added}\n`);
   await append("src/stripe-shop.ts", "timeout: 8000", `, ...(${JSON.stringify(address)} as const)`);
   return copy;
 }
@@ -77,9 +85,17 @@ test("with the Stripe recipe copied in, the demo takes payments, and books their
   const { stripe, address, intents } = await fakeStripe(t, read);
   const copy = await copyWithStripe(t, address);
   await promisify(execFile)("npm", ["run", "check"], { cwd: copy }).catch(({ stdout }) => assert.fail(stdout));
+  const env = { ...process.env, NODE_TEST_CONTEXT: undefined }; // with this variable, node would run no test
+  const tests = await promisify(execFile)("node", ["--test", "--test-name-pattern=a pack is paid once", "test/product.test.ts"], { cwd: copy, env });
+  assert.match(tests.stdout, /a pack is paid once/); // the example's tests keep the simulated cards
   const secret = "whsec_test";
-  const { demo, output, url, call, overview } = await startDemo(t, copy, { STRIPE_SECRET_KEY: "sk_test_fake", STRIPE_WEBHOOK_SECRET: secret, CARD: "cus_1/pm_good" });
-  assert.deepEqual(intents.map(({ amount, currency, customer }) => `${amount} ${currency} ${customer}`), ["1000 usd cus_1", "1600 usd cus_1", "2200 usd cus_1"]);
+  const { demo, output, url, call, overview } = await startDemo(t, copy, { STRIPE_SECRET_KEY: "sk_test_fake", STRIPE_WEBHOOK_SECRET: secret, CARD: "cus_1/pm_good/4242" });
+  const [, ada] = /suspend (\S+),/.exec(output);
+  assert.deepEqual(intents, [], "The start has charged the card.");
+  assert.equal((await call("PUT", "/demo/card", { card: "visa-4242" })).status, 409);
+  assert.equal((await call("PUT", "/billing/plan")).status, 200);
+  assert.equal((await call("PUT", "/billing/auto-recharge", { pack: "small", threshold: "250", limit: "3" })).status, 200);
+  assert.deepEqual(intents.map(({ amount, currency, customer }) => `${amount} ${currency} ${customer}`), ["1600 usd cus_1"]);
   const ballast = new Ballast({ url: /(http:\S+)\/console/.exec(output)[1] });
   t.after(() => ballast.close());
 
@@ -102,11 +118,11 @@ test("with the Stripe recipe copied in, the demo takes payments, and books their
     return payment;
   }
   async function buyWith(card) {
-    await ballast.setLabels("ada", { labels: { card: `cus_1/${card}` } });
+    await ballast.setLabels(ada, { labels: { card: `cus_1/${card}` } });
     return (await call("POST", "/billing/packs", { pack: "small", order: (await overview()).purchase.order })).status;
   }
 
-  await ballast.debit("ada", String((await overview()).balance - 200));
+  await ballast.debit(ada, String((await overview()).balance - 200));
   await until(async () => (await overview()).balance === String(balance)); // auto-recharge
   assert.equal(await deliver(lastPayment().refund(500)), -500);
   for (const card of ["pm_declined", "pm_3ds"]) assert.equal(await buyWith(card), 402, card);
@@ -120,9 +136,9 @@ test("with the Stripe recipe copied in, the demo takes payments, and books their
 
   let alerts = "";
   demo.stderr.on("data", (text) => (alerts += text));
-  intents.unshift({ ...intents[0], id: "pi_late", metadata: { account: "ada", key: "ada/pack/3" } }); // this order has ended as declined
+  intents.unshift({ ...intents[0], id: "pi_late", metadata: { account: ada, key: `${ada}/pack/1` } }); // this order has ended as declined
   assert.equal(await deliver([{ ...paid, data: { object: intents[0] } }]), 0);
-  await until(() => alerts.includes("The payment pi_late of ada has bought nothing"));
+  await until(() => alerts.includes(`The payment pi_late of ${ada} has bought nothing`));
 
   assert.equal(await buyWith("pm_500"), 503);
   const disputed = lastPayment();
@@ -131,11 +147,13 @@ test("with the Stripe recipe copied in, the demo takes payments, and books their
   await until(async () => !(await overview()).plan.active);
   assert.equal(await deliver(disputed.win(1)), 1000);
 
-  await ballast.setTopUpPolicy("ada", { resume: true, merge: true, threshold: "1" });
+  await ballast.setTopUpPolicy(ada, { resume: true, merge: true, threshold: "1" });
   assert.equal(await buyWith("pm_good"), 200);
   const [last, payments] = [lastPayment(), intents.length];
   const order = { pack: "paying", pack_terms: JSON.stringify({ credits: "1000", price: "10.00", card: "cus_1/pm_good" }) };
-  await ballast.setLabels("ada", { labels: order }); // the server has stopped before it charged the card
+  await ballast.setLabels(ada, { labels: order }); // the server has stopped before it charged the card
+  await deliver([{ ...paid, data: { object: intents.find(({ id }) => id === "pi_late") } }]);
+  assert.equal(intents.length, payments, "The event of an ended order has charged the card.");
   await deliver(last.dispute(1000));
   assert.equal(intents.length, payments, "The event of a dispute has charged the card.");
 });
