@@ -16,6 +16,7 @@ import (
 //	Redis has gone back in time    S+1            S or less    Ballast
 //	gone back without Ballast      S+1, or down   S+2          Redis
 //	settling, following again      a later S      S+2 or more  Redis
+//	Redis has forgotten that       a later S      S+1 or less  neither, if they have heard S+1
 
 // turn returns the turn that Ballast has recorded. Any goroutine may call it.
 func (m *mover) turn() carried.Turn { return carried.Turn(m.recordedTurn.Load()) }

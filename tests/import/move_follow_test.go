@@ -136,6 +136,37 @@ func TestAProgramFollowsWithTheGuidesLines(t *testing.T) {
 	m.has("alice", paid)
 }
 
+// Redis says what a snapshot from the time of the switch would say, and no mover runs. The program
+// must wait until Redis has the turn again.
+func TestAProgramAvoidsARedisThatHasForgottenTheWayBack(t *testing.T) {
+	t.Parallel()
+	m := newFollowedMove(t, "alice")
+	alice := m.startPayer("alice", m.door)
+	m.says("redis move switch --claim-time 0", 0)
+	alice.awaitPayments(10)
+	before := m.ask(m.primary, "HGET ballast-move:usd:state turn")
+	m.says("redis move back", 0)
+	alice.awaitPayments(10)
+	m.killMover()
+	after := m.ask(m.primary, "HGET ballast-move:usd:state turn")
+	m.primary.Do(t, "HSET ballast-move:usd:state turn "+before)
+	awaitQuestions := func() {
+		m.primary.Do(t, "CONFIG RESETSTAT")
+		m.until("five questions", func() bool {
+			return regexp.MustCompile(`cmdstat_hget:calls=([5-9]|\d\d)`).MatchString(m.ask(m.primary, "INFO commandstats"))
+		})
+	}
+	awaitQuestions()
+	balance := m.ask(m.primary, "GET balance:alice")
+	awaitQuestions()
+	m.answers("GET balance:alice", balance)
+	m.primary.Do(t, "HSET ballast-move:usd:state turn "+after)
+	m.follow()
+	alice.awaitPayments(10)
+	paid, _ := alice.end()
+	m.answers("GET balance:alice", fmt.Sprint(paid))
+}
+
 // freeze pauses a server, whose connections stay open.
 func (m *move) freeze(server *redistest.Server) (thaw func()) {
 	pid, err := strconv.Atoi(regexp.MustCompile(`process_id:(\d+)`).FindStringSubmatch(m.ask(server, "INFO server"))[1])
