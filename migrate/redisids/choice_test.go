@@ -84,3 +84,14 @@ func TestScriptsThatNeedDifferentValuesAreNamed(t *testing.T) {
 		t.Errorf("the rules say %q", rules.Unknown)
 	}
 }
+
+func TestNoScriptIsCreditedWithIDsThatAnotherMayHaveWritten(t *testing.T) {
+	rules := rulesOfKeyScripts(t, keyScript{scripts.Credit, "1", false, 0}, keyScript{scripts.Debit, "1", false, 600})
+	for _, rule := range rules.where((*rule).getsKey) {
+		rule.found = 211
+	}
+	text := fmt.Sprint(rules.Sources())
+	if strings.Count(text, "211 ids") != 1 || !strings.Contains(text, "like those of scripts ") {
+		t.Error(text)
+	}
+}

@@ -30,6 +30,10 @@ func (r *Rules) Sources() (sources []Source) {
 		if n, first := found[rule.script]; first && rule.script != "" {
 			delete(found, rule.script)
 			text := fmt.Sprintf("script %s keeps %s as %s (%s)", rule.script, countIDs(n), storage[rule.Type], rule.Place)
+			if len(r.alike(rule)) > 1 {
+				text = fmt.Sprintf("script %s gets its ids as %s (%s), and Redis does not say which of them it has written",
+					rule.script, storage[rule.Type], rule.Place)
+			}
 			sources = append(sources, Source{text, n == 0 && !rule.isHold})
 		}
 	}
@@ -37,8 +41,13 @@ func (r *Rules) Sources() (sources []Source) {
 		var parts []string
 		for _, rule := range r.where(func(rule *rule) bool { return rule.pattern.text == p.text && rule.found > 0 }) {
 			writer := "like those of script " + rule.script
-			if rule.script == "" {
+			switch alike := r.alike(rule); {
+			case rule.script == "":
 				writer = "from a program without a script"
+			case len(alike) > 1 && alike[0] != rule.script:
+				continue
+			case len(alike) > 1:
+				writer = "like those of scripts " + strings.Join(alike, " and ")
 			}
 			parts = append(parts, fmt.Sprintf("%s as %s, %s", countIDs(rule.found), storage[rule.Type], writer))
 		}
@@ -49,6 +58,18 @@ func (r *Rules) Sources() (sources []Source) {
 		sources = append(sources, Source{Text: fmt.Sprintf("the pattern '%s' has %s", p.text, strings.Join(parts, ", and "))})
 	}
 	return sources
+}
+
+// alike returns the scripts that have found the same markers as a rule. They get their keys from
+// the program, so any of them may have written a marker.
+func (r *Rules) alike(of *rule) (hashes []string) {
+	for _, other := range r.where(func(other *rule) bool { return other.getsKey() && of.getsKey() && of.found > 0 }) {
+		sameValue := of.Type != String || other.Value == of.Value || other.Value == "" || of.Value == ""
+		if other.pattern.text == of.pattern.text && other.Type == of.Type && other.found == of.found && sameValue {
+			hashes = append(hashes, other.script)
+		}
+	}
+	return slices.Compact(hashes)
 }
 
 func countIDs(n int) string {

@@ -14,8 +14,9 @@ import (
 // refill in between. Redis keeps no lowest balance. To rule out every refusal, settling would have
 // to list the debits of every account in use, and an operator could not check that many.
 
-// smallRise divides a balance to give the rise that shows no refill. A balance that was spent and
-// refilled rarely ends so near to where it began.
+// smallRise divides a balance to give the rise that shows no refill. It is a compromise, and no
+// proof: a balance that was spent and refilled can end anywhere, even below where it began. Without
+// it, any small payment to a large balance would list that account's debits.
 const smallRise = 10
 
 // settledFunds has, for each account, what the entries that were settled so far tell.

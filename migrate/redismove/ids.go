@@ -194,8 +194,10 @@ func (m *mover) checkIDsKept(r *request) error {
 	}
 	unknown := m.lackingRules()
 	if m.bringsIDs() && m.servers.notes.LostData {
-		unknown = append(unknown, "Redis has lost data since the switch, or entries have expired before it got them, and the mover "+
-			"cannot write those ids. Restore the ids from a backup of Redis first"+m.servers.adviceOnACLs())
+		unknown = append(unknown, "Redis has lost data since the switch, or entries have expired before it got them. So it may lack ids "+
+			"that Ballast has, and the mover can neither name nor write them. If you have a backup of Redis from after the switch, "+
+			"restart Redis from it first, because the fence refuses a restore by commands. This refusal stays even then"+
+			m.servers.adviceOnACLs())
 	}
 	if len(unknown) > 0 {
 		return refusef("%s. If you accept that a repeated change may take effect twice, "+

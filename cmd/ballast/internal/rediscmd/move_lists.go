@@ -30,7 +30,8 @@ type idList struct {
 func listsOf(r redismove.Request, answer *redismove.Answer) []idList {
 	return []idList{{
 		ids: answer.InDoubt, file: "in-doubt.csv", one: "id is in doubt", many: "ids are in doubt", onlyCounts: r.Step != redismove.Switch,
-		advice: "Ballast treats such an id as paid. If your records show that its payment was not credited, run its command after the switch.",
+		advice: "Ballast treats such an id as paid. If your records show that its payment was not credited, run its command after the switch. " +
+			"Use debit instead of credit for a debit.",
 	}, {
 		ids: answer.Refused, file: "refused.csv", one: "payment was refused on standby", many: "payments were refused on standby",
 		onlyCounts: r.Step != redismove.Switch,
