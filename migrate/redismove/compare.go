@@ -41,6 +41,9 @@ func (m *mover) compare(ctx context.Context, accounts []string) error {
 	}
 	var copies, accepted []pair
 	for _, p := range pairs {
+		if m.phase.copiesFromRedis() {
+			m.servers.noteIfLost(p)
+		}
 		d := m.difference(p)
 		m.board.setAccount(p.theirs.Account, d, m.termsOf(p.ours))
 		setOrDelete(m.debtors, p.theirs.Account, p.theirs.Units < p.ours.GetFloor())
@@ -184,6 +187,8 @@ func (m *mover) difference(p pair) Difference {
 		if theirs.Key == "" {
 			d.Detail = "--exclude or the rules leave its key out"
 		}
+	case m.phase.copiesFromRedis() && m.servers.notes.Lost[theirs.Account]:
+		return m.describe(p, Lost, "Ballast had "+m.format(posted)+" when Redis lost data")
 	case m.phase.copiesFromRedis() && !fitsOneOperation(posted, theirs.Units):
 		return m.describe(p, Refused, "it differs by more than one operation can move")
 	case !m.phase.copiesFromRedis() && theirs.Key == "" && posted != 0:

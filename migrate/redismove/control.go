@@ -10,6 +10,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"time"
 
@@ -113,6 +114,9 @@ const maxDirLen = len(unix.RawSockaddrUnix{}.Path) - len("/socket\x00")
 
 func socketIn(dir string) string { return filepath.Join(dir, "socket") }
 
+// endIn returns the file that says why the last mover has ended by itself.
+func endIn(dir string) string { return filepath.Join(dir, "end.json") }
+
 // listen locks the folder, and opens its socket for this user.
 func listen(ctx context.Context, dir string) (listener net.Listener, unlock func(), err error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -202,8 +206,10 @@ func (m *mover) answer(r *request) *Answer {
 		case <-time.After(passEvery):
 			if time.Since(started) > m.Timeout+r.MaxStop && m.board.troubledFor(m.Timeout) {
 				a := m.board.show(false)
-				a.Error = "the mover cannot go on. Repeat the command when the cause in its status is gone. " +
-					"If Ballast never returns, go back with --without-ballast, and stop the mover"
+				a.Error = "the mover cannot go on. Repeat the command when the cause in its status is gone"
+				if strings.HasPrefix(a.Trouble, WaitsForBallast) {
+					a.Error += ". If Ballast never returns, go back with --without-ballast, and stop the mover"
+				}
 				a.Unknown = queue == nil
 				return a
 			}
@@ -235,8 +241,11 @@ func Ask(ctx context.Context, dir string, r Request, timeout time.Duration) (*An
 		conn, err = dial()
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w in %s. Unless the move is finished, start the mover with ballast redis move run, "+
-			"or give the running mover's --dir: %w",
+		var end string
+		if load(endIn(dir), &end) == nil && end != "" {
+			return nil, fmt.Errorf("%w in %s. The last one has ended: %s", ErrNoMover, dir, end)
+		}
+		return nil, fmt.Errorf("%w in %s. Start the mover with ballast redis move run, or give the running mover's --dir: %w",
 			ErrNoMover, dir, err)
 	}
 	defer closeWith(ctx, conn)()

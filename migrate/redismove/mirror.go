@@ -134,11 +134,12 @@ func (m *mover) copyNext(ctx context.Context, limit uint64) ([]*ballastv1.Entry,
 	if len(entries) > 0 {
 		next, last := m.state, entries[len(entries)-1]
 		next.Entry, next.Time = last.GetSequence(), last.GetLogTime()
-		write := m.mirror
 		if m.phase == Settling {
-			write = m.settleEntries
+			err = m.settleEntries(ctx, entries, next, "")
+		} else {
+			err = m.mirror(ctx, entries, next)
 		}
-		if err := write(ctx, entries, next); err != nil {
+		if err != nil {
 			return nil, err
 		}
 		m.tail.stored = next.Entry

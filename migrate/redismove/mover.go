@@ -9,7 +9,8 @@
 // Which side serves is recorded in Ballast (phase.go). The fence that makes Redis refuse writes
 // follows from that record (fence.go). The one exception is going back while Ballast is down, which
 // is recorded in Redis (leave.go), and settled afterwards (settle.go). Programs learn the side from
-// both records (turn.go).
+// both records (turn.go). If Redis loses data while it serves, the ledger keeps that data until an
+// operator has decided (rewound.go).
 //
 // An operator's commands reach the mover through a socket (control.go). Applied ids move with the
 // balances (ids.go), and those that prove no payment are named (doubts.go). A switch begins with a
@@ -20,6 +21,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -150,6 +152,7 @@ func Run(ctx context.Context, c *client.Client, o Options) error {
 		return err
 	}
 	defer unlock()
+	_ = os.Remove(endIn(o.Dir)) // there is usually none
 	m := &mover{Options: o, client: c, board: newBoard(o), requests: make(chan *request), accepted: map[string]Difference{}}
 	m.debtors = map[string]bool{}
 	m.carrier = &redisids.Carrier{Rules: o.IDs, Ledger: o.Ledger, Now: c.Now, Submit: m.submit}
@@ -163,10 +166,14 @@ func Run(ctx context.Context, c *client.Client, o Options) error {
 	group.Go(func() error { return m.feed.follow(running, c, slices.Contains(o.Accept, riskHistory), m.board.note) })
 	group.Go(func() error { return m.work(running) })
 	err = group.Wait()
-	if ctx.Err() != nil || errors.Is(err, errFinished) {
+	if ctx.Err() != nil {
 		return nil
 	}
-	return err
+	unsaved := store(endIn(o.Dir), err.Error())
+	if errors.Is(err, errFinished) {
+		return unsaved
+	}
+	return errors.Join(err, unsaved)
 }
 
 // work runs one session after the other.
@@ -183,10 +190,16 @@ func (m *mover) work(ctx context.Context) error {
 	if m.phase == Finished {
 		return m.cleanUp(ctx)
 	}
+	if m.phase.redisServes() && slices.Contains(m.Accept, riskSource) {
+		m.servers.notes.Rewound = true
+	}
 	m.listRefused(ctx)
 	for last := ""; ; {
 		started := time.Now()
 		err := m.session(ctx)
+		if errors.As(err, new(rewoundError)) {
+			return m.stopAtOldData(ctx, err)
+		}
 		if ctx.Err() != nil || m.phase == notBegun || errors.As(err, new(fatalError)) {
 			return err
 		}
@@ -305,7 +318,7 @@ func (m *mover) guardPrimary(ctx context.Context) error {
 		if err := s.checkMarker(s.primary.marker); err != nil {
 			return err
 		}
-		return inOrder(ctx, m.mendState, s.advanceMarker)
+		return inOrder(ctx, m.checkForLoss, m.mendState, s.advanceMarker)
 	case m.hasLeft(m.state) && m.phase != notBegun:
 		return m.beginSettling(ctx)
 	}

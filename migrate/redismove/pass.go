@@ -117,6 +117,9 @@ func (m *mover) compareChanged(ctx context.Context, between ...func(context.Cont
 	}
 	if m.phase.copiesToRedis() {
 		err = m.noteFlaw(ctx)
+	} else if m.servers.notes.Rewound {
+		m.servers.notes.Rewound = false
+		err = m.servers.save()
 	}
 	m.board.caughtUp(started)
 	return len(accounts), err

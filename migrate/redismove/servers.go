@@ -47,6 +47,10 @@ type serverNotes struct {
 	// primary has had an older one since. Going back renews the marker, but not the lost ids.
 	Served   int64
 	LostData bool
+	// Rewound means that Redis has lost data while it served, and that the mover has not compared
+	// all accounts since. Lost has those that differed then, until an operator accepts that.
+	Rewound bool            `json:",omitempty"`
+	Lost    map[string]bool `json:",omitempty"`
 	// Fences has a note for each process with the fence, by its run id.
 	Fences map[string]fenceNote
 	// Rewritten has the addresses of servers whose files may have been rewritten with the fence.
@@ -61,6 +65,7 @@ func loadServers(o Options) (*servers, error) {
 		path: filepath.Join(o.Dir, "redis.json"), markerKey: redisbook.MarkerPrefix + o.Ledger, fenceID: fenceID(o.Ledger),
 		first: o.Book.Server, noFence: o.NoFence,
 	}
+	s.notes.Lost = map[string]bool{}
 	return s, load(s.path, &s.notes)
 }
 
@@ -96,6 +101,7 @@ func openServers(o Options, begun bool) (*servers, error) {
 		s.notes = serverNotes{
 			Connect: s.first.String(), Primary: s.first.Address(),
 			Served: s.notes.Served, LostData: s.notes.LostData, Fences: s.notes.Fences, Rewritten: s.notes.Rewritten,
+			Rewound: s.notes.Rewound, Lost: s.notes.Lost,
 		}
 	} else if s.notes.Connect != s.first.String() {
 		s.notes.Connect, s.notes.Primary = s.first.String(), ""
@@ -267,14 +273,14 @@ func (s *servers) adviceOnUnmarked() string {
 
 // checkMarker returns a fatal error if a server with this marker has lost data.
 func (s *servers) checkMarker(marker int64) error {
-	advice := "The move has stopped, and Ballast keeps the balances that it has. Restore Redis. " +
-		"Once its balances are the right ones, start the mover with --accept " + riskSource + s.adviceOnACLs()
+	advice := "The move has stopped, and Ballast keeps the balances that it has. To go on with this Redis, start the mover " +
+		"once with --accept " + riskSource + ": it lists what Redis lacks, and overwrites nothing until you accept that" + s.adviceOnACLs()
 	switch {
 	case s.trusted:
 	case marker == 0:
-		return fatalf("this Redis has come back empty, or is a different server: it lacks the key %s. %s", s.markerKey, advice)
+		return rewoundf("this Redis has come back empty, or is a different server: it lacks the key %s. %s", s.markerKey, advice)
 	case marker < s.notes.Marker-markerSlack:
-		return fatalf("this Redis has come back with old data: %s is %d, but was %d. %s", s.markerKey, marker, s.notes.Marker, advice)
+		return rewoundf("this Redis has come back with old data: %s is %d, but was %d. %s", s.markerKey, marker, s.notes.Marker, advice)
 	}
 	return nil
 }

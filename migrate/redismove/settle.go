@@ -62,6 +62,7 @@ const (
 	reasonAutomatic = "automatic" // Redis's programs may have made the same expiry or renewal
 	reasonKey       = "key"       // a balance cannot be written
 	reasonCopy      = "copy"      // Redis is no true copy, so it may have the top-up's payment
+	reasonLost      = "lost"      // Redis has gone back to a time before it got the entry
 	reasonHistory   = "history"   // the entries from here on have expired, so no one knows their changes
 )
 
@@ -100,15 +101,19 @@ func operationsIn(entries []*ballastv1.Entry) (operations [][]*ballastv1.Entry) 
 	return operations
 }
 
-// settleEntries books entries in a Redis that serves, or lists them.
-func (m *mover) settleEntries(ctx context.Context, entries []*ballastv1.Entry, next moveState) error {
+// settleEntries books entries in a Redis that serves, or lists them. With a reason, it books none.
+func (m *mover) settleEntries(ctx context.Context, entries []*ballastv1.Entry, next moveState, reason string) error {
 	balances, err := m.lookUp(ctx, slices.Collect(maps.Keys(effectsOf(entries))))
 	if err != nil {
 		return err
 	}
 	s, own := m.scriptWithList(), m.funds.ownBalances(balances)
 	for _, operation := range operationsIn(entries) {
-		b, err := m.bookingOf(s, operation, balances, m.funds.covers(operation, own))
+		doubt := reason
+		if reason == "" && !m.funds.covers(operation, own) {
+			doubt = reasonFunds
+		}
+		b, err := m.bookingOf(s, operation, balances, doubt)
 		if err != nil {
 			return err
 		}
@@ -128,9 +133,9 @@ func (m *mover) scriptWithList() *script {
 	return s
 }
 
-// bookingOf decides what the script does with the entries of one operation. covered means that
-// Redis had the money for it.
-func (m *mover) bookingOf(s *script, entries []*ballastv1.Entry, balances map[string]redisbook.Balance, covered bool) (booking, error) {
+// bookingOf decides what the script does with the entries of one operation. doubt is the caller's
+// reason to list it, or empty.
+func (m *mover) bookingOf(s *script, entries []*ballastv1.Entry, balances map[string]redisbook.Balance, doubt string) (booking, error) {
 	first, effects := entries[0], effectsOf(entries)
 	u := Unbooked{Entry: first.GetSequence(), Time: time.Unix(0, first.GetLogTime()).UTC(), ID: first.GetOperationId()}
 	u.Action = actionOf[first.GetKind()]
@@ -150,9 +155,7 @@ func (m *mover) bookingOf(s *script, entries []*ballastv1.Entry, balances map[st
 	} else if m.state.Flaw != "" { // a restored cluster settles its open top-ups a second time
 		u.Reason = reasonCopy
 	}
-	if !covered {
-		u.Reason = cmp.Or(u.Reason, reasonFunds)
-	}
+	u.Reason = cmp.Or(u.Reason, doubt)
 	if !writable {
 		u.Reason = reasonKey
 	}

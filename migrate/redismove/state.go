@@ -91,7 +91,7 @@ func (m *mover) mendState(ctx context.Context) error {
 	wanted := m.state
 	switch m.phase {
 	case Following, Rehearsing:
-		if !wanted.isAtRest() || wanted.Since > m.recorded || wanted.Turn == 0 {
+		if !wanted.isAtRest() || wanted.Since > m.recorded || wanted.Turn == 0 || m.servers.notes.Rewound {
 			wanted = m.stateAtRest()
 		}
 	case Switched:

@@ -41,6 +41,8 @@ type Status struct {
 	OpenTopUps int `json:"open_top_ups,omitempty"`
 	// OnlyInRedis counts the ids that Redis has taken after the switch, and that Ballast lacks.
 	OnlyInRedis int `json:"only_in_redis,omitempty"`
+	// LostData means that Redis has gone back to a time before the switch, or has missed entries.
+	LostData bool `json:"lost_data,omitempty"`
 	// Differ counts the accounts with a Difference, and WithTerms those with Terms.
 	Differ    int `json:"differ"`
 	WithTerms int `json:"with_terms"`
@@ -104,7 +106,7 @@ func (s Status) hasDone(r *Request) bool {
 // Kind says why an account differs.
 type Kind string
 
-// Kinds of differences. An operator can accept the first three.
+// Kinds of differences. An operator can accept the first four.
 const (
 	// Charged: money has moved in Ballast while Redis serves.
 	Charged Kind = "charged"
@@ -112,6 +114,8 @@ const (
 	Missing Kind = "missing"
 	// Written: the balance in Redis has changed while Ballast serves.
 	Written Kind = "written"
+	// Lost: Redis has lost data while it served, and has another balance than the ledger had then.
+	Lost Kind = "lost"
 	// Unreadable: the key has no amount.
 	Unreadable Kind = "unreadable"
 	// Refused: the other side does not take the balance.
@@ -222,6 +226,7 @@ func (b *board) setServers(found *servers) {
 	b.update(func(s *Status) {
 		s.Primary, s.Replicas = found.primary.server.Address(), max(0, len(found.ours)-1)
 		s.Fenced = found.isFenced(found.primary)
+		s.LostData = found.notes.LostData && s.Phase == Switched
 		b.servers = []*redisbook.Server{found.primary.server}
 		for _, n := range where(found.ours, func(n *node) bool { return n != found.primary }) {
 			b.servers = append(b.servers, n.server)
@@ -273,11 +278,11 @@ func (b *board) setUnmoved(list []Doubt) {
 	})
 }
 
-// hasWritten reports whether a balance has changed in Redis while Ballast serves.
-func (b *board) hasWritten() (has bool) {
+// has reports whether there is a difference of a kind.
+func (b *board) has(kind Kind) (has bool) {
 	b.update(func(*Status) {
 		for _, d := range b.differences {
-			if has = d.Kind == Written; has {
+			if has = d.Kind == kind; has {
 				return
 			}
 		}
@@ -308,11 +313,12 @@ func (b *board) setDoubts(reasons map[string]string) {
 }
 
 // inDoubt returns the ids in doubt as of the last stop. While Redis serves, programs can claim a
-// released id again, so such ids are left out.
+// released id again, so such ids are left out, unless they explain a loss.
 func (b *board) inDoubt() (reasons map[string]string) {
+	lost := b.has(Lost)
 	b.update(func(s *Status) {
 		reasons = maps.Clone(b.doubts)
-		maps.DeleteFunc(reasons, func(_, reason string) bool { return reason == Released && !s.Phase.ballastServes() })
+		maps.DeleteFunc(reasons, func(_, reason string) bool { return reason == Released && !s.Phase.ballastServes() && !lost })
 	})
 	return reasons
 }

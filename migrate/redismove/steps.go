@@ -111,11 +111,12 @@ func (m *mover) accept(ctx context.Context, r *request) error {
 	for _, d := range seen {
 		m.accepted[d.Account] = d
 		m.changed.add(d.Account)
-		if d.Kind == Written { // Redis is about to lose the only trace
+		delete(m.servers.notes.Lost, d.Account)
+		if d.Kind == Written || d.Kind == Lost { // the other side lacks that amount
 			m.board.note("Overwriting account %q: %s.", d.Account, d.Detail)
 		}
 	}
-	if err := errors.Join(m.feed.forget(seen), m.giveUpUnmoved(r)); err != nil {
+	if err := errors.Join(m.feed.forget(seen), m.servers.save(), m.giveUpUnmoved(r)); err != nil {
 		return err
 	}
 	m.board.note("An operator has accepted %s.", render.Count(len(seen), "difference", "differences"))

@@ -21,7 +21,7 @@ const onlyInRedis = "redis"
 const parallelLookups = 32
 
 func (m *mover) mayHaveTakenMoney() bool {
-	return m.phase == Switched && (len(m.doubts.OnlyInRedis) > 0 || m.bringsIDs() && (m.servers.notes.LostData || m.board.hasWritten()))
+	return m.phase == Switched && (len(m.doubts.OnlyInRedis) > 0 || m.bringsIDs() && (m.servers.notes.LostData || m.board.has(Written)))
 }
 
 // listUnmovedIfDue makes the list once for each time that Redis may have taken money.
@@ -63,6 +63,9 @@ func (m *mover) saveUnmoved(markers [][]string) error {
 func (m *mover) giveUpUnmoved(r *request) error {
 	if !slices.Contains(r.Accept, riskIDs) {
 		return nil
+	}
+	for _, ids := range m.doubts.OnlyInRedis {
+		m.board.note("Giving up the id %q, which Redis has taken and Ballast lacks.", ids[0])
 	}
 	return m.saveUnmoved(nil)
 }

@@ -240,6 +240,8 @@ func moveWithOnlyAnEmptyReplicaLeft(m *move) {
 	m.startMover("--connect redis://"+m.primary.Address, "--accept source")
 	m.says("redis move accept "+m.code(), 0)
 	m.says("redis move finish", 0, "finished: Ballast serves.")
+	<-m.mover.Exited()
+	m.says("redis move status --timeout 1s", 1, "the move is finished")
 	m.says(m.unfencing("orphaned"), 0)
 	m.answers("SET session 1", "OK")
 	m.has("olivia", 2000)
@@ -259,7 +261,11 @@ func moveBackToRedisWithoutItsIDs(m *move) {
 	m.killMover()
 	m.primary.Restart(m.t)
 	m.startMover(ids)
+	if out := m.says("redis move status --wait", 5, "need no booking", "nothing is left to book"); strings.Contains(out, "First book") {
+		m.t.Errorf("the advice would book a payment twice:\n%s", out)
+	}
 	m.says("redis move accept "+m.code(), 0)
+	m.says("redis move status", 0, "Going back may need --accept ids")
 	m.says("redis move back", 1, refusal, "--accept ids")
 
 	m.says("redis move back --accept ids --max-stop 1ns", 1, "Ballast serves") // it has renewed the marker

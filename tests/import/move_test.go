@@ -79,6 +79,11 @@ func TestMove(t *testing.T) {
 		"unpaid":    {0, moveLeftWithRefusedDebits},
 		"full":      {0, moveLeftWithFullRedis},
 		"untaken":   {0, moveWithIDsLeftBehind},
+		"undone":    {0, moveLeftAndRewound},
+		"noteless":  {0, moveBackAndRewindWithoutNotes},
+		"rewound":   {0, moveBackAndRewindToBallastsTurn},
+		"ancient":   {0, moveBackAndRewindPastTheSwitch},
+		"copied":    {0, moveFromRedisThatLosesCopiedChanges},
 	} {
 		t.Run(ledger, func(t *testing.T) {
 			t.Parallel()

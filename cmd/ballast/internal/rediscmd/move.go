@@ -232,8 +232,8 @@ func showAnswer(a *cli.App, dir string, r redismove.Request, answer *redismove.A
 	if len(answer.UnbookedEntries) > 0 {
 		a.Note("%s", unbookedAdvice)
 	}
-	if slices.ContainsFunc(answer.Differences, func(d redismove.Difference) bool { return d.Kind == redismove.Written }) {
-		a.Note("Redis may have taken money that Ballast lacks. First book each such change in Ballast, under its own id.")
+	for _, advice := range adviceOnDifferences(answer) {
+		a.Note("%s", advice)
 	}
 	if answer.Code != "" && answer.OnlyInRedis == 0 {
 		a.Note("To keep the balances of the side that serves: ballast redis move accept %s", answer.Code)
@@ -245,6 +245,32 @@ func showAnswer(a *cli.App, dir string, r redismove.Request, answer *redismove.A
 		a.Note("warning: %s", warning)
 	}
 	return nil
+}
+
+// adviceOnDifferences says what to do before accepting them.
+func adviceOnDifferences(answer *redismove.Answer) (advice []string) {
+	has := func(kind redismove.Kind) bool {
+		return slices.ContainsFunc(answer.Differences, func(d redismove.Difference) bool { return d.Kind == kind })
+	}
+	if answer.LostData {
+		advice = append(advice, "Redis has lost data that the mover cannot write again, such as changes and ids from before the switch. "+
+			"Ballast has those changes, so they need no booking. Going back may need --accept ids.")
+	}
+	switch {
+	case has(redismove.Lost):
+		advice = append(advice, "Redis has lost changes that Ballast had copied, and may have taken new ones since. First send each "+
+			"lost change to Redis again, under its own id. Each account's statement shows the amounts that were copied.")
+	case !has(redismove.Written):
+	case answer.OnlyInRedis > 0:
+		advice = append(advice, "Redis has taken money that Ballast lacks. First book each listed change in Ballast, under its own id.")
+	case len(answer.IDSources) > 0:
+		advice = append(advice, "The mover has found no id that only Redis has. If a program has changed Redis without an id, "+
+			"first book that change in Ballast. Otherwise nothing is left to book.")
+	default:
+		advice = append(advice, "If your records show that a program has changed Redis since the switch, and you have not booked "+
+			"that change in Ballast yet, do that first.")
+	}
+	return advice
 }
 
 // checkIndent is the width of a check's topic and result.
