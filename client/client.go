@@ -32,7 +32,7 @@ type Client struct {
 // be down when the program starts. One string may list several, separated by commas, as in
 // BALLAST_ENDPOINTS. New does not connect: if the cluster is down, the first call reports it.
 //
-// The client stays with the cluster that answers first, for as long as any of its members answers.
+// The client stays with the cluster that answers first, for as long as any known member answers.
 func New(endpoints []string, options ...Option) (*Client, error) {
 	cfg, err := newConfig(options)
 	if err != nil {
@@ -55,12 +55,15 @@ func New(endpoints []string, options ...Option) (*Client, error) {
 //
 // Credentials in WithDialOptions belong to the connections, and are sent for every caller. The new
 // client has no directory for charges, from which they would be sent with other credentials. So it
-// never bills later.
+// never bills later. If c has reached its cluster, the new client starts in that cluster.
 func (c *Client) As(caller credentials.PerRPCCredentials) *Client {
 	cfg := *c.config
 	cfg.caller = caller
 	cfg.charges.billLater = nil
-	return newClient(&cfg, c.directory.seeds, c.links.pool)
+	derived, own := newClient(&cfg, c.directory.seeds, c.links.pool), c.home()
+	derived.home().pin.Store(own.pin.Load())
+	derived.home().voters.Store(own.voters.Load())
+	return derived
 }
 
 func newClient(cfg *config, endpoints []string, pool *connections) *Client {

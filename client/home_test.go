@@ -99,3 +99,26 @@ func TestWorkStaysInItsCluster(t *testing.T) {
 	}
 	(&customer{T: t, cluster: old, account: "ann"}).settles(old.Client, 17, 0)
 }
+
+func TestAClientFromAsStaysInItsParentsCluster(t *testing.T) {
+	own, other := startReal(t), startReal(t)
+	board := &switchboard{}
+	board.leadTo(own)
+	dial := func(ctx context.Context, address string) (net.Conn, error) {
+		if address == own.Endpoints {
+			return new(net.Dialer).DialContext(ctx, "tcp", address)
+		}
+		return board.dial(ctx, address)
+	}
+	parent, err := client.New([]string{switched, own.Endpoints}, client.WithDialOptions(grpc.WithContextDialer(dial)))
+	wantErr(t, err, nil)
+	defer parent.Close()
+	_, err = parent.Atomic(t.Context(), client.NewCreateAccount("ann", "usd", client.Limits{}), client.NewCredit("ann", 100))
+	wantErr(t, err, nil)
+
+	board.leadTo(other)
+	child := parent.As(nil)
+	defer child.Close()
+	_, err = child.Debit(t.Context(), "ann", 7)
+	wantErr(t, err, nil)
+}

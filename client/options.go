@@ -74,6 +74,8 @@ func WithDialOptions(options ...grpc.DialOption) Option {
 
 // WithoutFallbacks keeps the client from learning the cluster's other members, and from turning to
 // them while none of its endpoints answers. It still follows a member's hint to the leader.
+// Give such a client all members' addresses: it takes its cluster for gone if none of those answers
+// and most of them belong to another cluster.
 func WithoutFallbacks() Option { return func(c *config) { c.withoutFallbacks = true } }
 
 // WithClock replaces the clock for new ids. Default: time.Now. Deadlines do not use it.
