@@ -20,9 +20,9 @@ import (
 )
 
 // startReal starts a real cluster with the ledger usd.
-func startReal(t *testing.T) *ballasttest.Cluster {
+func startReal(t *testing.T, options ...ballasttest.Option) *ballasttest.Cluster {
 	t.Helper()
-	cluster := ballasttest.Start(t, ballasttest.WithPrograms(testbuild.Programs(t, "ballast", "ballastd")))
+	cluster := ballasttest.Start(t, append(options, ballasttest.WithPrograms(testbuild.Programs(t, "ballast", "ballastd")))...)
 	_, err := cluster.Client.CreateLedger(t.Context(), "usd", "USD", 2)
 	wantErr(t, err, nil)
 	return cluster

@@ -144,8 +144,12 @@ func (m *Meter) Close() error {
 	if charge.Pending && (isLeftToClose || isOutage(charge.Err) && !charge.isUnsaved()) {
 		return nil
 	}
-	if charge.Pending && errors.Is(charge.Err, ErrNotDone) { // only its last try was not done
-		return partlyAnswered([]*ballastv1.Operation{{Id: charge.ID}}, charge.Err)
+	if charge.Pending && !charge.isUnsaved() { // that its last try was refused or not done says nothing about the next
+		cause := charge.Err
+		if errors.Is(cause, ErrRefused) {
+			cause = errors.New(cause.Error())
+		}
+		return partlyAnswered([]*ballastv1.Operation{{Id: charge.ID}}, cause)
 	}
 	return charge.Err
 }
