@@ -133,7 +133,7 @@ func mendReference(op *ballastv1.Operation) *ballastv1.Operation {
 
 // chargeNothing voids the hold of work that cost 0, unless another try's charge is pending.
 func (c *Client) chargeNothing(ctx context.Context, record chargeRecord) Charge {
-	if record.Hold == holdNone || c.charges.find(record.ID) != nil {
+	if record.Hold == holdNone || c.charges.hasUnconfirmed(record.ID) || c.charges.find(record.ID) != nil {
 		return record.charge()
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), c.charges.waitFor(c.config.timeout))

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -89,14 +90,27 @@ func stemOf(path string) string {
 // pathFor returns a path for a file that no other cluster's file has. If the client has used a
 // name with a tag before, it keeps that name.
 func (f *chargeFiles) pathFor(file chargeFile, ending string) string {
-	plain, tagged := f.path(file.ID, ending), f.path(file.ID, file.tag()+ending)
-	if _, err := os.Stat(tagged); err == nil {
-		return tagged
-	}
-	if found, err := readCharge(plain); err == nil && !file.owns(found.chargeOrigin) {
+	plain, tagged := f.path(file.ID, ending), f.taggedPath(file, ending)
+	if _, err := os.Stat(tagged); err == nil || file.isForeign(plain) {
 		return tagged
 	}
 	return plain
+}
+
+// taggedPath returns the first path with the file's tag that no other cluster's file has. Clusters
+// at the same addresses share a tag, because a file keeps its name when it gets its cluster's id.
+func (f *chargeFiles) taggedPath(file chargeFile, ending string) string {
+	path := f.path(file.ID, file.tag()+ending)
+	for n := 2; file.isForeign(path); n++ {
+		path = f.path(file.ID, file.tag()+"-"+strconv.Itoa(n)+ending)
+	}
+	return path
+}
+
+// isForeign reports whether the path has a file that may be another cluster's.
+func (o chargeOrigin) isForeign(path string) bool {
+	found, err := readCharge(path)
+	return err == nil && !o.owns(found.chargeOrigin)
 }
 
 // write returns the path of the charge's file, or "" if the charge is not on the disk.
@@ -106,7 +120,7 @@ func (f *chargeFiles) write(record chargeRecord, cluster string) string {
 	err := f.create(path, content, linkOrRename)
 	if errors.Is(err, fs.ErrExist) { // this cluster's file, unless another process has just taken the name
 		if found, unread := readCharge(path); unread != nil || !content.owns(found.chargeOrigin) {
-			path = f.path(record.ID, content.tag()+pendingEnding)
+			path = f.taggedPath(content, pendingEnding)
 		}
 		err = f.create(path, content, os.Rename)
 	}

@@ -80,6 +80,24 @@ func TestTwoClustersKeepTheirFilesForOneID(t *testing.T) {
 	}
 }
 
+// Each client writes its file before its first answer.
+func TestClustersAtOneAddressKeepTheirFilesForOneID(t *testing.T) {
+	files, err := openChargeFiles(t.TempDir(), []string{"bank-1:7401"}, hclog.NewNullLogger())
+	if err != nil {
+		t.Fatal(err)
+	}
+	record, paths := chargeRecord{ID: "sms-1", Account: "alice", Amount: 8, Hold: holdNone}, map[string]string{}
+	for _, cluster := range []string{"first", "second", "third", "fourth"} {
+		paths[cluster] = files.write(record, "")
+		files.nameCluster(paths[cluster], record, cluster)
+	}
+	for cluster, path := range paths {
+		if file, ok := files.read(path); !ok || file.Cluster != cluster {
+			t.Errorf("%s has the file %+v", cluster, file)
+		}
+	}
+}
+
 func FuzzParseCharge(f *testing.F) {
 	f.Add([]byte(goldenCharge))
 	f.Add([]byte(`{"version":1,"id":"a","hold":"made"}`))

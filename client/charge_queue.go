@@ -33,6 +33,7 @@ type chargeQueue struct {
 	running  sync.WaitGroup
 	started  sync.Once
 	close    func()
+	scanning sync.Mutex
 
 	mu        sync.Mutex
 	pending   map[chargeKey]*pendingCharge
@@ -62,6 +63,8 @@ type pendingCharge struct {
 	tried atomic.Bool
 	// finished lets only one of several tries report the outcome.
 	finished sync.Once
+	// named gives the file its cluster's id, which the client may learn after it has written the file.
+	named sync.Once
 	// reportedUnsaved reports a charge without a file once, however often it is tried.
 	reportedUnsaved sync.Once
 	// turnedAway is the outcome of a charge that did not enter the queue.
@@ -91,7 +94,11 @@ func (q *chargeQueue) useDir() (err error) {
 	q.adopt()
 	q.start()
 	q.background(func() {
-		for q.confirm(q.stopping); wait.For(q.stopping, adoptAfter) == nil; q.confirm(q.stopping) {
+		for {
+			_ = q.confirm(q.stopping) // the next turn tries again
+			if wait.For(q.stopping, adoptAfter) != nil {
+				return
+			}
 			q.adopt()
 		}
 	})
@@ -146,6 +153,10 @@ func (q *chargeQueue) checkOpen() error {
 
 // find returns a pending charge of the client's present cluster, or nil.
 func (q *chargeQueue) find(id string) *pendingCharge { return q.at(chargeKey{id, q.client.home()}) }
+
+// hasUnconfirmed reports whether a file with this id waits until the client knows its cluster. Ask
+// this before find, because such a charge may be confirmed at any time.
+func (q *chargeQueue) hasUnconfirmed(id string) bool { return q.at(chargeKey{id: id}) != nil }
 
 func (q *chargeQueue) at(key chargeKey) *pendingCharge {
 	q.mu.Lock()
@@ -216,6 +227,8 @@ func (q *chargeQueue) remove(p *pendingCharge) {
 
 // adopt takes over the charges that have been in the directory for a while.
 func (q *chargeQueue) adopt() {
+	q.scanning.Lock()
+	defer q.scanning.Unlock()
 	h := q.client.home()
 	cluster, known := h.id(), map[string]bool{}
 	for _, p := range q.list(anyCharge) {
@@ -235,16 +248,20 @@ func (q *chargeQueue) adopt() {
 }
 
 // confirm finds out the client's cluster if files wait for that, and keeps only that cluster's.
-func (q *chargeQueue) confirm(ctx context.Context) {
+func (q *chargeQueue) confirm(ctx context.Context) error {
 	unconfirmed := q.list((*pendingCharge).isUnconfirmed)
-	if len(unconfirmed) == 0 || q.client.findHome(ctx) != nil {
-		return
+	if len(unconfirmed) == 0 {
+		return nil
+	}
+	if err := q.client.findHome(ctx); err != nil {
+		return err
 	}
 	q.adopt()
 	for _, p := range unconfirmed {
 		q.remove(p)
 	}
 	q.adopt() // they may have filled the queue
+	return nil
 }
 
 func (q *chargeQueue) isFull() bool {
@@ -291,8 +308,11 @@ func (q *chargeQueue) try(ctx context.Context, p *pendingCharge, timeout time.Du
 	} else {
 		charge = q.client.settle(call, p.chargeRecord)
 	}
+	if cluster := p.home.id(); charge.Pending && p.file != "" && cluster != "" {
+		p.named.Do(func() { q.files.nameCluster(p.file, p.chargeRecord, cluster) })
+	}
 	if charge.Pending && p.home != q.client.home() {
-		return q.leaveBehind(p)
+		return q.abandon(p, errClusterGone)
 	}
 	q.observe(charge.Err)
 	if !charge.Pending {
@@ -340,11 +360,11 @@ func (q *chargeQueue) drain() {
 	q.stop()
 	q.mu.Unlock()
 	q.running.Wait()
-	q.confirm(context.Background())
+	isAway := isOutage(q.confirm(context.Background()))
 	charges := q.list(func(p *pendingCharge) bool { return !p.isUnconfirmed() && p.Hold != holdRefund })
 	refunds := q.list(func(p *pendingCharge) bool { return !p.isUnconfirmed() && p.Hold == holdRefund })
-	if q.round(context.Background(), charges) { // refunds come last, because their charges may be pending too
-		q.round(context.Background(), refunds)
+	if !isAway && q.round(context.Background(), charges) {
+		q.round(context.Background(), refunds) // they come last, because their charges may be pending too
 	}
 	q.mu.Lock()
 	q.closed = true
@@ -352,14 +372,6 @@ func (q *chargeQueue) drain() {
 	for _, p := range q.list(anyCharge) {
 		p.finished.Do(func() { q.abandon(p, ErrClosed) })
 	}
-}
-
-// leaveBehind gives up a charge whose cluster is gone.
-func (q *chargeQueue) leaveBehind(p *pendingCharge) Charge {
-	if p.file != "" {
-		q.files.nameCluster(p.file, p.chargeRecord, p.home.id())
-	}
-	return q.abandon(p, errClusterGone)
 }
 
 // abandon gives up a charge, because the client is closed, or because the cluster is gone.

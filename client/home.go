@@ -118,17 +118,22 @@ func (c *Client) noteTry(l *link, f *failure) {
 	}
 }
 
-// findHome makes sure that the client knows its cluster's id.
+// findHome makes sure that the client knows its cluster's id. As in noteTry, only a member that
+// knows a leader counts.
 func (c *Client) findHome(ctx context.Context) error {
 	if c.home().pin.Load() != nil {
 		return nil
 	}
 	return c.read(ctx, false, func(ctx context.Context, l *link) error {
 		s, err := l.briefStatus(ctx)
-		if err == nil {
-			l.conn.home.learn(pinOf(s))
+		if err != nil {
+			return err
 		}
-		return err
+		if s.GetLeader() == "" {
+			return status.Error(codes.Unavailable, "the member knows no leader")
+		}
+		l.conn.home.learn(pinOf(s))
+		return nil
 	})
 }
 

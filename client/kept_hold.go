@@ -53,6 +53,11 @@ func (c *Client) openHold(ctx context.Context, op *ballastv1.Operation) (*keptHo
 		return nil, err
 	}
 	account, amount := op.GetHold().GetAccount(), op.GetHold().GetAmount()
+	if c.charges.hasUnconfirmed(op.GetId()) {
+		if err := c.charges.confirm(ctx); err != nil {
+			return nil, &NotDoneError{Cause: err}
+		}
+	}
 	if c.charges.find(op.GetId()) != nil { // the work is done, although the cluster does not know yet
 		return nil, &RefusedError{ID: op.GetId(), Code: ballastv1.ResultCode_RESULT_CODE_HOLD_CAPTURED, Account: account}
 	}
