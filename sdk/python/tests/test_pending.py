@@ -8,7 +8,7 @@ from decimal import Decimal
 from pathlib import Path
 
 import pytest
-from conftest import Proxy, problem, retried, until
+from conftest import Answer, Proxy, Seen, lose_answer, problem, retried, until
 
 import ballast
 from ballast import Ballast, Charge, PendingChargeError
@@ -119,6 +119,30 @@ def test_a_wrong_cost_books_nothing_and_can_be_corrected(
         with pytest.raises(ballast.InvalidRequestError), service.hold(alice, "5.00") as hold:
             hold.charge("4.005")
         assert (service.get_account(alice).available, losses, list(tmp_path.iterdir())) == (Decimal(6), [], [])
+
+
+@pytest.mark.parametrize("has_directory", [False, True])
+def test_a_wrong_cost_can_be_corrected_after_a_lost_answer(
+    proxy: Proxy, client: Ballast, alice: str, tmp_path: Path, has_directory: bool
+) -> None:
+    losses: list[Charge] = []
+    files: list[Path] = []  # in a stall, another worker would adopt a file, and book 0.40
+
+    def stall(request: Seen) -> Answer:
+        files.extend(tmp_path.iterdir())
+        return lose_answer(request)
+
+    with Ballast(proxy.url, on_uncharged=losses.append, charges_dir=tmp_path if has_directory else "") as service:
+        with service.hold(alice, "1.00") as hold:
+            proxy.script.append(stall)
+            with pytest.raises(ballast.InvalidRequestError, match="more decimal places"):
+                hold.charge("0.405")
+            account = client.get_account(alice)
+            assert (account.posted, account.held, files, proxy.script) == (Decimal(10), Decimal(1), [], [])
+            proxy.script.append(stall)
+            assert hold.charge("0.405", rounding="up").error is None
+            assert len(files) == has_directory
+        assert (client.get_account(alice).available, losses) == (Decimal("9.59"), [])
 
 
 def test_rounding_reads_an_account_at_most_once(proxy: Proxy, alice: str) -> None:

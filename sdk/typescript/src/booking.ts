@@ -9,11 +9,6 @@ import { InsufficientFundsError } from "./generated/refusals.js";
 import type { Routes } from "./generated/routes.js";
 import type { AppliedAmount } from "./generated/types.js";
 
-/** Reports whether the ledger cannot count a cost. */
-export function isWrongCost(error: unknown): error is InvalidRequestError & { field: "amount" } {
-  return error instanceof InvalidRequestError && error.field === "amount";
-}
-
 /** Books as much as a debt limit covers. It throws refusals and failures. */
 export async function book(routes: Routes, cluster: Cluster, bill: Bill): Promise<Booked> {
   if (isCapture(bill)) return { cost: bill.amount, applied: await captureOrDebit(routes, bill) };

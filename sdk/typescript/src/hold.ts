@@ -261,7 +261,7 @@ export class OpenHold implements Hold {
   }
 
   async #sendCharge(cost: string, rounding: Rounding | undefined): Promise<Charge> {
-    if (rounding && this.scale !== undefined) this.#cluster.noteScale(this.#account, this.scale);
+    if (this.scale !== undefined) this.#cluster.noteScale(this.#account, this.scale);
     const wasOpen = !this.#ended;
     const kept = this.#handOver({ ...this.#bill(cost), rounding }, true);
     try {

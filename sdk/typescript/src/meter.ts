@@ -1,7 +1,6 @@
 // Charges for a stream as it goes: it holds a step, counts costs against it, charges them, and
 // holds the next.
 import { placesOf, readAmount, readRoom, writeAmount } from "./amount.js";
-import { isWrongCost } from "./booking.js";
 import { type Bill, type Charge, throwIfUnsaved } from "./charge.js";
 import type { Cluster } from "./cluster.js";
 import { newId, optionsObject, parseDuration } from "./encode.js";
@@ -11,6 +10,7 @@ import type { CreateHoldOptions } from "./generated/routes.js";
 import { OpenHold } from "./hold.js";
 import { isOutage } from "./outage.js";
 import type { Queue } from "./queue.js";
+import { isWrongCost } from "./retry.js";
 import { runtime, type Timer } from "./runtime.js";
 import { warn } from "./warn.js";
 import { isWorker, outlastRequest, workerIdleMs } from "./workers.js";

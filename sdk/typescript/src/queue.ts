@@ -1,6 +1,6 @@
 // Keeps each charge until the cluster has answered it.
-import { placesOf, readAmount, writeAmount } from "./amount.js";
-import { book, bookWholeUnits, costToCorrect, isWrongCost } from "./booking.js";
+import { placesOf, readAmount, round, writeAmount } from "./amount.js";
+import { book, bookWholeUnits, costToCorrect } from "./booking.js";
 import { adoptAfterMs, type Bill, bookedOutcome, type Charge, costOf, outcome, throwIfUnsaved } from "./charge.js";
 import type { Cluster } from "./cluster.js";
 import type { Directory } from "./directory.js";
@@ -13,6 +13,7 @@ import type { Members } from "./members.js";
 import { type BillLater, isOutage, Outage } from "./outage.js";
 import { checkLasts, isFunction } from "./platform.js";
 import { RefundWait } from "./refund.js";
+import { isWrongCost } from "./retry.js";
 import { runtime, sleep, type Timer, unref, variable } from "./runtime.js";
 import { storage } from "./storage.js";
 import type { Transport } from "./transport.js";
@@ -226,7 +227,7 @@ export class Queue {
    */
   async #send(kept: Kept, mayBeWithdrawn: boolean): Promise<Charge> {
     if (kept.isPending) {
-      if (this.#directory) await this.#save(kept);
+      if (this.#directory && !expectsRejection(kept)) await this.#save(kept); // in a stall, another process would book the file
       await this.outage.ask(() => this.#try(kept), undefined, showsOutage(kept)).catch(() => {}); // the charge has the error
       kept.isCorrectable = false;
       if (runtime.setImmediate) await this.#defer(kept);
@@ -426,6 +427,13 @@ export class Queue {
 /** Once a file is old enough, another process may take it, and book the whole units of a wrong cost. */
 function canBeCorrected({ isCorrectable, file, since }: Kept): boolean {
   return isCorrectable && (file === undefined || Date.now() - since < adoptAfterMs - pauseMs);
+}
+
+/** Reports whether the caller will have to correct the cost, because the ledger is known to be too coarse. */
+function expectsRejection({ isCorrectable, bill, cluster }: Kept): boolean {
+  const scale = cluster.scaleOf(bill.account);
+  if (scale === undefined || bill.rounding || !isCorrectable) return false;
+  return readAmount(round(bill.amount, scale, "down")) !== readAmount(bill.amount);
 }
 
 /** Returns the outcome of a pending charge that has no file. */

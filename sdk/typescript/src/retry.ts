@@ -53,7 +53,8 @@ export class Call {
    * Returns a success or a recorded refusal, and throws for all else.
    *
    * After a try that may have taken effect, only these two settle the call. Any other answer, such
-   * as a 401, speaks only of its own try.
+   * as a 401, speaks only of its own try. A charge's invalid cost is the exception: an account's scale
+   * is fixed, so no earlier try was booked either.
    */
   async run(send: (thisTry: Try) => Promise<Reply>, signal?: AbortSignal): Promise<Answer> {
     let inDoubt = false;
@@ -75,6 +76,7 @@ export class Call {
         failure = this.errorOf(reply);
         if (reply.stranger !== undefined) this.#strangersRefusal = failure;
         if (problemOf(reply).reason === "read_too_long") throw failure; // another try would take just as long
+        if (this.#change?.job && isWrongCost(failure)) throw failure;
         if (!isTemporary(reply.status) || metBug(reply)) throw inDoubt ? this.#unknown(failure) : failure;
         this.#members.leave(reply.member);
       } else if (reply.error === clusterLeft) {
@@ -139,6 +141,11 @@ export function shedError(id: string | undefined): errors.UnavailableError {
   const error = new errors.UnavailableError({ code: "unavailable", detail: overloaded.message, operation: id });
   Reflect.set(Error, "stackTraceLimit", limit);
   return error;
+}
+
+/** Reports whether the ledger cannot count a cost. */
+export function isWrongCost(error: unknown): error is errors.InvalidRequestError & { field: "amount" } {
+  return error instanceof errors.InvalidRequestError && error.field === "amount";
 }
 
 /** Reports whether an answer repeats a refusal that a new attempt could change. */

@@ -105,6 +105,23 @@ test("a try that is under way ends when the error leaves the hold's function", a
   assert.deepEqual([seen.length, (await ballast.getAccount(account)).posted], [3, "100.00"]);
 });
 
+for (const hasDirectory of [false, true]) {
+  test(`a wrong cost can be corrected after a lost answer, ${hasDirectory ? "with" : "without"} a directory`, async (t) => {
+    const [account, dir, losses] = [await funded(), newDir(t), []];
+    const files = []; // in a stall, another worker would adopt a file, and book 0.40
+    const stall = (x) => (files.push(fs.readdirSync(dir).length), x.dropAnswer());
+    const { url } = await proxy(t, (x) => (x.number === 2 || x.number === 4 ? stall(x) : x.pass()));
+    const client = new Ballast({ url, chargesDir: hasDirectory ? dir : "", onUncharged: (loss) => losses.push(loss) });
+    await client.hold(account, "1.00", async (hold) => {
+      await assert.rejects(hold.charge("0.405"), { name: "InvalidRequestError", message: /more decimal places/ });
+      assert.deepEqual([(await ballast.getAccount(account)).posted, await available(account)], ["100.00", "99.00"]);
+      assert.equal((await hold.charge("0.405", { rounding: "up" })).error, undefined);
+    });
+    await client.close();
+    assert.deepEqual([await available(account), files, losses], ["99.59", [0, Number(hasDirectory)], []]);
+  });
+}
+
 test("a refund that must wait throws, and so does a charge whose directory fails", async (t) => {
   const [account, chargesDir] = [await funded(), newDir(t)];
   const { client, state } = await failing(t, { chargesDir });

@@ -109,6 +109,14 @@ class Kept:
         return self.is_awaited and not self.is_deferred and not (self.file and time.time() - self.since >= ADOPT_AFTER)
 
     @property
+    def expects_rejection(self) -> bool:
+        """Reports whether the caller will have to correct the cost, because the ledger is known to be too coarse."""
+        scale = self.home.scale_of(self.bill.account) if self.scale is None else self.scale
+        if scale is None or self.bill.rounding or not self.may_reject:
+            return False
+        return (units := self.bill.cost.scaleb(scale, EXACT)) != int(units)
+
+    @property
     def is_unreported(self) -> bool:
         """Reports whether the bill is pending and on no disk, and `on_uncharged` has not got its request."""
         return self.charge.pending and not self.file and not self.is_reported
@@ -288,7 +296,8 @@ class Queue:
 
     async def _try_or_defer(self, kept: Kept) -> None:
         if self._is_kept(kept) and not self.outage.is_on:
-            await self._save(kept)
+            if self._directory and not kept.expects_rejection:  # in a stall, another worker would book the file
+                await self._save(kept)
             await (self._try_briefly(kept) if self.outage.bills_later else self._try(kept))
         await self._defer(kept)
 
@@ -325,6 +334,7 @@ class Queue:
 
     async def _defer(self, kept: Kept) -> None:
         if self._is_kept(kept) and not kept.is_deferred:
+            kept.stop_awaiting()  # a try that is still under way must not reject a bill whose file is being written
             await self._save(kept)
             kept.is_deferred, kept.binding.home = True, kept.home
             if kept.file and kept.charge.refund_of:

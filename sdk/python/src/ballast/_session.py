@@ -223,7 +223,7 @@ class Session:
         in_doubt = request.in_doubt or (reply.status != 200 and reply.met_bug and request.changes)
         # Only the ledger's own refusals have an attempt. Other errors, such as that of a token
         # that was revoked meanwhile, say nothing about an earlier try.
-        if in_doubt and reply.status != 200 and "attempt" not in reply.body:
+        if in_doubt and reply.status != 200 and "attempt" not in reply.body and not _is_wrong_cost(request, reply):
             raise unknown_outcome(error_of(reply.status, reply.body, request.id))
         return reply
 
@@ -253,6 +253,11 @@ def _failure(request: Request, reply: Reply) -> BallastError:
 def _detail(reply: Reply) -> tuple[bool, bool, bool]:
     """Ranks failures by how much they say: a wrong cluster, a member's own report, a failed connection, no try."""
     return reply.body.get("reason") == "other_cluster", "status" in reply.body, reply.member is not None
+
+
+def _is_wrong_cost(request: Request, reply: Reply) -> bool:
+    """Reports whether a charge's cost is invalid. An account's scale is fixed, so no earlier try was booked either."""
+    return request.path == "/v1/charges" and reply.status == 400 and reply.body.get("field") == "amount"
 
 
 def _is_about_time(reply: Reply) -> bool:

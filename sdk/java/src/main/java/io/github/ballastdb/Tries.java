@@ -76,7 +76,10 @@ final class Tries {
     throw error != null ? error : inDoubt ? unknown(id, failure) : unavailable(failure);
   }
 
-  /** Only a success or a recorded refusal ends a doubt. Other answers speak of their own try. */
+  /**
+   * Only a success, a recorded refusal or a wrong cost ends a doubt. Other answers speak of their
+   * own try.
+   */
   void note(Exchange.Answer answer) {
     int status = answer.status();
     boolean isTemporary = status == 429 || (status >= 500 && status != 501);
@@ -88,7 +91,10 @@ final class Tries {
       var bug = new NotDoneException(Json.problem("internal", id, answer.text("detail")), null);
       error = route.changes() ? unknown(id, bug) : bug;
     } else if (!isTemporary || answer.text("reason").equals("read_too_long")) {
-      error = inDoubt ? unknown(id, exceptionOf(answer)) : exceptionOf(answer);
+      error = exceptionOf(answer);
+      if (inDoubt && !isWrongCost(answer)) {
+        error = unknown(id, error);
+      }
     } else {
       inDoubt |= route.changes() && status != 429 && status != 503;
       failure = exceptionOf(answer);
@@ -104,6 +110,13 @@ final class Tries {
   void skip() {
     String detail = "Not done: the list timed out or was interrupted before this change was sent.";
     error = new UnavailableException(Json.problem("unavailable", id, detail), null);
+  }
+
+  /** An account's scale is fixed, so no earlier try with an invalid cost was booked either. */
+  private boolean isWrongCost(Exchange.Answer answer) {
+    return route.name().equals("createCharge")
+        && answer.status() == 400
+        && answer.text("field").equals("amount");
   }
 
   private void noteRefusal(Exchange.Answer answer) {

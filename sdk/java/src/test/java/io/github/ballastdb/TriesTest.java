@@ -65,6 +65,22 @@ class TriesTest {
   }
 
   @Test
+  void wrongCostEndsTheDoubt() {
+    for (String field : new String[] {"amount", "issued_at"}) {
+      Tries charge = tries("createCharge", false);
+      var timeout = new Exchange.Answer(504, false, new JsonObject());
+      timeout.body().addProperty("code", "outcome_unknown");
+      charge.note(timeout);
+      var invalid = new Exchange.Answer(400, false, new JsonObject());
+      invalid.body().addProperty("code", "invalid");
+      invalid.body().addProperty("field", field);
+      charge.note(invalid);
+      String code = field.equals("amount") ? "invalid" : "outcome_unknown";
+      assertEquals(code, errorOf(charge).getCode());
+    }
+  }
+
+  @Test
   void eachAttemptHasItsOwnDoubt() {
     Tries charge = tries("createCharge", true);
     var timeout = new Exchange.Answer(504, false, new JsonObject());
