@@ -117,7 +117,7 @@ def test_a_file_is_sent_only_to_its_cluster(
 
     tunnel.lead_to(second)
     with Ballast(tunnel.url, charges_dir=tmp_path):
-        until(lambda: posted(second) == 8 and "does not send the charges" in caplog.text)
+        until(lambda: posted(second) == 8 and "leave those files alone" in caplog.text)
     [file] = age(tmp_path)
     assert json.loads(file.read_text()).keys() == FIELDS_OF_0_14
 

@@ -145,6 +145,22 @@ def test_a_wrong_cost_can_be_corrected_after_a_lost_answer(
         assert (client.get_account(alice).available, losses) == (Decimal("9.59"), [])
 
 
+def test_a_pending_charge_has_a_file_and_asks_for_no_repeat(
+    proxy: Proxy, client: Ballast, alice: str, tmp_path: Path, caplog: pytest.LogCaptureFixture
+) -> None:
+    with Ballast(proxy.url, charges_dir=tmp_path) as service:
+        with service.hold(alice, "1.00") as hold:
+            proxy.script.append(lose_answer)
+            turn_away(proxy)
+            charge = hold.charge("0.405")
+        assert (charge.pending, type(charge.error)) == (True, ballast.UnknownOutcomeError)
+        assert len(list(tmp_path.glob("*.charge"))) == 1
+        for text in str(charge.error), caplog.text:
+            assert "It is pending" in text and "Repeat" not in text
+        recover(proxy)
+    assert client.get_account(alice).available == Decimal("9.60")
+
+
 def test_rounding_reads_an_account_at_most_once(proxy: Proxy, alice: str) -> None:
     with Ballast(proxy.url) as service, service.hold(alice, "1.00") as hold:
         assert hold.charge("0.401", rounding="up").amount == Decimal("0.41")

@@ -53,8 +53,9 @@ export class Owner {
     if (this.#warnedOf.has(other)) return;
     this.#warnedOf.add(other);
     warn(
-      `The client for ${this.#urls[0]} does not send the charges for ${other}, such as ${file}. If they belong to this client's cluster, ` +
-        "pass each file's content to repeatCharge, and delete the file once the result is not pending. " +
+      `The client for ${this.#urls[0]} does not send the charges for ${other}, such as ${file}. ` +
+        "If that cluster is still in use, leave those files alone, because its own clients send them. " +
+        "Only if they belong to this client's cluster, pass each file's content to repeatCharge, and delete the file once the result is not pending. " +
         "See docs/reference/charges.md#several-clusters.",
     );
   }

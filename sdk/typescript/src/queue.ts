@@ -13,7 +13,7 @@ import type { Members } from "./members.js";
 import { type BillLater, isOutage, Outage } from "./outage.js";
 import { checkLasts, isFunction } from "./platform.js";
 import { RefundWait } from "./refund.js";
-import { isWrongCost } from "./retry.js";
+import { asPending, isWrongCost } from "./retry.js";
 import { runtime, sleep, type Timer, unref, variable } from "./runtime.js";
 import { storage } from "./storage.js";
 import type { Transport } from "./transport.js";
@@ -234,14 +234,26 @@ export class Queue {
       else this.#remove(kept); // outside Node, timers end with their request, so nothing would send it again
     }
     if (!kept.charge.pending || kept.file) return kept.charge;
-    const charge = unsaved(kept);
+    const charge = this.#unsaved(kept);
     this.#logUnsaved(kept, warn);
     if (!mayBeWithdrawn) await this.#reportUnsaved(kept);
     return charge;
   }
 
+  /** Returns the outcome of a pending charge that has no file. */
+  #unsaved({ bill, charge, cluster }: Kept): Charge {
+    const [kind, store] = charge.refundOf ? ["refund", "Store"] : ["charge", "If you deliver the work, store"];
+    const inHold = charge.hold ? "If this error leaves the function of ballast.hold, the client sends the charge no more. " : "";
+    const fate = this.#members.hasLeft(cluster) ? "Its cluster is gone, so the client sends it no more. " : inHold;
+    const detail =
+      `The ${kind} ${bill.id} has no answer, and is on no disk. ${fate}${store} the request for repeatCharge, and never give it a new id. ` +
+      `Set BALLAST_CHARGES_DIR to keep such requests. The last try ended with: ${charge.error?.code}.`;
+    const error = new PendingChargeError({ code: "outcome_unknown", detail, operation: bill.id }, charge.request!, { cause: charge.error });
+    return { ...charge, uncharged: costOf(bill), error };
+  }
+
   #logUnsaved(kept: Kept, log: typeof warn): void {
-    if (!kept.isLogged) log(unsaved(kept).error!.message);
+    if (!kept.isLogged) log(this.#unsaved(kept).error!.message);
     kept.isLogged = true;
   }
 
@@ -249,7 +261,7 @@ export class Queue {
     if (kept.isReported) return;
     kept.isReported = true;
     this.#logUnsaved(kept, log);
-    await this.#report(unsaved(kept), log);
+    await this.#report(this.#unsaved(kept), log);
   }
 
   #refuseAsConflict(bill: Bill): Kept {
@@ -318,7 +330,7 @@ export class Queue {
     } catch (thrown) {
       const error = thrown instanceof BallastError ? thrown : new BallastError({ code: "internal", detail: String(thrown) }); // of a hook
       const isFinal = [RefusedError, InvalidRequestError, NotFoundError].some((kind) => error instanceof kind);
-      if (!isFinal) return outcome(bill, { pending: true, error });
+      if (!isFinal) return outcome(bill, { pending: true, error: asPending(error) });
       kept.isRejected ||= bill.hold === "refund" && isWrongCost(error) && canBeCorrected(kept);
       if (bill.hold === "made" && !kept.isRejected) await routes.voidHold(bill.id, bill.details).catch(() => {}); // it has ended, or will expire
       return outcome(bill, { uncharged: costOf(bill), error });
@@ -434,18 +446,6 @@ function expectsRejection({ isCorrectable, bill, cluster }: Kept): boolean {
   const scale = cluster.scaleOf(bill.account);
   if (scale === undefined || bill.rounding || !isCorrectable) return false;
   return readAmount(round(bill.amount, scale, "down")) !== readAmount(bill.amount);
-}
-
-/** Returns the outcome of a pending charge that has no file. */
-function unsaved({ bill, charge }: Kept): Charge {
-  const [kind, advice] = charge.refundOf ? ["refund", "Never"] : ["charge", "Deliver the work, and never"];
-  const inHold = charge.hold ? "If this error leaves the function of ballast.hold, the client sends the charge no more. " : "";
-  const detail =
-    `The ${kind} ${bill.id} has no answer, and is on no disk. ${advice} give it a new id. ` +
-    "Store the request for repeatCharge, or set BALLAST_CHARGES_DIR to keep such requests. " +
-    `${inHold}The last try ended with: ${charge.error?.code}.`;
-  const error = new PendingChargeError({ code: "outcome_unknown", detail, operation: bill.id }, charge.request!, { cause: charge.error });
-  return { ...charge, uncharged: costOf(bill), error };
 }
 
 function describeLoss(charge: Charge): string {

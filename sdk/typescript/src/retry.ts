@@ -155,9 +155,19 @@ export function isRememberedRefusal(answer: Answer): boolean {
 
 /** Returns the error for a call that may have taken effect, although its last try did not. */
 export function unknownOutcome(id: string | undefined, cause: unknown, remark?: string): errors.UnknownOutcomeError {
-  const advice = id === undefined ? "Call again." : `Call again with the same id, ${JSON.stringify(id)}: it takes effect once.`;
-  const detail = `It may have taken effect, or may yet. ${advice}${remark ? ` ${remark}` : ""}`;
+  const detail = `It may have taken effect, or may yet. ${retryAdvice(id)}${remark ? ` ${remark}` : ""}`;
   return new errors.UnknownOutcomeError({ code: "outcome_unknown", detail, operation: id }, { cause });
+}
+
+function retryAdvice(id: string | undefined): string {
+  return id === undefined ? "Call again." : `Call again with the same id, ${JSON.stringify(id)}: it takes effect once.`;
+}
+
+/** Returns the error of a charge that the queue repeats, so that the caller is not told to repeat it. */
+export function asPending(error: errors.BallastError): errors.BallastError {
+  if (!(error instanceof errors.UnknownOutcomeError)) return error;
+  const detail = error.message.replace(retryAdvice(error.id), "It is pending, and takes effect at most once.");
+  return new errors.UnknownOutcomeError({ code: error.code, detail, operation: error.id }, { cause: error.cause });
 }
 
 /** A repeat on this client would go to the new cluster, which does not know the id. */

@@ -57,8 +57,9 @@ test("a client follows a new cluster at its address, but its unfinished work doe
     return hold.charge("4.00").catch((thrown) => thrown);
   });
   assert.ok(error instanceof PendingChargeError);
+  assert.match(error.message, /Its cluster is gone, so the client sends it no more/);
   await client.close();
-  assert.deepEqual([await available(account), lost, count("is gone")], ["99.00", [error.request], 1]);
+  assert.deepEqual([await available(account), lost, count("is gone, and another")], ["99.00", [error.request], 1]);
   await client.repeatCharge(error.request);
   assert.equal(await available(account), "95.00");
 });

@@ -32,7 +32,7 @@ test("a charge whose error is caught in the hold's function is still sent", asyn
   };
   const error = await client.hold(account, "1.00", work, { id: account });
   assert.ok(error instanceof PendingChargeError);
-  assert.match(error.message, /Deliver the work, and never give it a new id/);
+  assert.match(error.message, /If you deliver the work, store the request for repeatCharge, and never give it a new id/);
   assert.deepEqual([error.id, losses], [account, ["0.40"]]);
   state.isAway = false;
   await until(async () => (await available(account)) === "99.60");
@@ -121,6 +121,23 @@ for (const hasDirectory of [false, true]) {
     assert.deepEqual([await available(account), files, losses], ["99.59", [0, Number(hasDirectory)], []]);
   });
 }
+
+test("a pending charge has a file, and asks for no repeat", async (t) => {
+  const { mock } = t.mock.method(process, "emitWarning", () => {});
+  let isAway = true;
+  const { url } = await proxy(t, (x) => (x.number === 2 ? x.dropAnswer() : x.number > 2 && isAway ? x.problem(401, "unauthenticated") : x.pass()));
+  const [account, chargesDir] = [await funded(), newDir(t)];
+  const client = new Ballast({ url, chargesDir });
+  const { pending, error } = await client.hold(account, "1.00", (hold) => hold.charge("0.405"));
+  assert.deepEqual([pending, error.name, fs.readdirSync(chargesDir).length], [true, "UnknownOutcomeError", 1]);
+  for (const text of [error.message, mock.calls.map((call) => call.arguments[0]).join()]) {
+    assert.match(text, /It is pending/);
+    assert.doesNotMatch(text, /Call again/);
+  }
+  isAway = false;
+  await client.close();
+  assert.equal(await available(account), "99.60");
+});
 
 test("a refund that must wait throws, and so does a charge whose directory fails", async (t) => {
   const [account, chargesDir] = [await funded(), newDir(t)];

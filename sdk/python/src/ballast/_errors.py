@@ -186,13 +186,20 @@ def error_of(status: int, problem: dict[str, Any], id: str | None) -> BallastErr
     return _BY_STATUS.get(status, NotDoneError)(problem, id)
 
 
-def unknown_outcome(last: BallastError, id: str | None = None) -> UnknownOutcomeError:
+def unknown_outcome(last: BallastError, id: str | None = None, advice: str = "") -> UnknownOutcomeError:
     """Returns the error for a call that may have taken effect, although its last try did not."""
     id = id or last.id
-    advice = f"Repeat the call with id={id!r}." if id else "Repeat the call."
+    advice = advice or (f"Repeat the call with id={id!r}." if id else "Repeat the call.")
     detail = f"The change may have taken effect, or may yet. {advice} The last try ended with: {last.code}."
     if last.args[0].get("reason") in ("other_cluster", "cluster_gone"):
         detail += f" {last.detail}"
     error = UnknownOutcomeError({"code": "outcome_unknown", "detail": detail}, id)
     error.__cause__ = last
+    return error
+
+
+def as_pending(error: BallastError) -> BallastError:
+    """Returns the error of a charge that the queue repeats, so that the caller is not told to repeat it."""
+    if isinstance(error, UnknownOutcomeError) and isinstance(error.__cause__, BallastError):
+        return unknown_outcome(error.__cause__, error.id, "It is pending, and takes effect at most once.")
     return error

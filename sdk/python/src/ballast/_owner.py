@@ -65,8 +65,10 @@ class Owner:
         if cluster not in self._warned_of:
             self._warned_of.add(cluster)
             log.warning(
-                "The client for %s does not send the charges for the cluster %s, such as %s. To hand a charge over, "
-                "pass its file's content to the right client's repeat_charge. "
+                "The client for %s does not send the charges for the cluster %s, such as %s. "
+                "If that cluster is still in use, leave those files alone, because its own clients send them. "
+                "Only if they belong to this client's cluster, pass each file's content to repeat_charge, "
+                "and delete the file once the result is not pending. "
                 "See docs/reference/charges.md#several-clusters.",
                 min(self._urls),
                 cluster,

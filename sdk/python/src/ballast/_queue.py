@@ -30,6 +30,7 @@ from ._errors import (
     PendingChargeError,
     RefusedError,
     UnavailableError,
+    as_pending,
 )
 from ._inline import enter_loop, is_inline
 from ._methods import GET_CLOCK, VOID_HOLD
@@ -383,7 +384,7 @@ class Queue:
                 with suppress(Exception):  # it has ended, or will expire
                     await call(VOID_HOLD, bill.details | {"hold": bill.id})
         except BallastError as error:
-            charge = bill.outcome(pending=True, error=error)
+            charge = bill.outcome(pending=True, error=as_pending(error))
         except Exception as error:  # of the caller's hook
             charge = bill.outcome(pending=True, error=BallastError({"code": "internal", "detail": repr(error)}))
         if not kept.outcome or kept.outcome.pending:
