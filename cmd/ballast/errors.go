@@ -41,6 +41,10 @@ func exitCode(err error) int {
 
 // flagError explains a wrong flag: a negative amount, a misspelt name or a value of another kind.
 func flagError(cmd *cobra.Command, err error) error {
+	// The flag may be right for the command that the user meant.
+	if words := cmd.Flags().Args(); len(words) > 0 && cli.NeedsVerb(cmd) {
+		return cli.ChooseVerb(cmd, words)
+	}
 	var unknown *pflag.NotExistError
 	if errors.As(err, &unknown) && unknown.GetSpecifiedShortnames() != "" &&
 		strings.Trim(unknown.GetSpecifiedShortnames(), "0123456789.,") == "" {

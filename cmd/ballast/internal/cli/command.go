@@ -56,6 +56,7 @@ var otherVerbs = map[string]string{
 	"hold charge": "charge ACCOUNT AMOUNT --hold ID, hold capture", "hold settle": "charge ACCOUNT AMOUNT --hold ID, hold capture",
 	"hold release": "hold void", "hold cancel": "hold void", "hold delete": "hold void",
 	"account count":   "account list --count",
+	"cluster join":    "members add",
 	"archive restore": restoreCommands, "backup restore": restoreCommands, "snapshot restore": restoreCommands, "backup list": "archive list",
 }
 
@@ -78,6 +79,9 @@ func Noun(name, short string, verbs ...*cobra.Command) *cobra.Command {
 	cmd.AddCommand(verbs...)
 	return cmd
 }
+
+// NeedsVerb reports whether a command only groups other commands, and takes no arguments itself.
+func NeedsVerb(cmd *cobra.Command) bool { return cmd.HasSubCommands() && cmd.Use == cmd.Name() }
 
 // ChooseVerb reports a missing or unknown subcommand.
 func ChooseVerb(cmd *cobra.Command, args []string) error {
