@@ -26,6 +26,9 @@ func TestDevNamesTheConsoleAndStopsAtCtrlC(t *testing.T) {
 		t.Fatalf("the console's address is missing:\n%s", p.Output())
 	}
 	wantHTTP(t, "GET", console[1], "", 200, "<html")
+	if export := "export BALLAST_URL=" + strings.TrimSuffix(console[1], "/console/") + "\n"; !strings.Contains(p.Output(), export) {
+		t.Errorf("%q is missing:\n%s", export, p.Output())
+	}
 	must(t, syscall.Kill(p.PID(), syscall.SIGINT))
 	p.WantExit(0, "stopped; the data stay in")
 }

@@ -220,10 +220,12 @@ func welcome(ctx context.Context, a *cli.App, cluster *devcluster.Cluster) strin
 		text.WriteString("\ntry as an operator, in a separate terminal:\n" + exports(operatorEnv))
 		commands = append(commands, "token create shop --role charger --refund-within 24h")
 	} else {
-		text.WriteString("\ntry, in another terminal:\n")
 		if endpoints != cli.DefaultEndpoints || os.Getenv("BALLAST_ENDPOINTS") != "" {
 			program += " --endpoints " + endpoints
+			addresses := map[string]string{"BALLAST_ENDPOINTS": endpoints, "BALLAST_URL": strings.Join(cluster.URLs(), ",")}
+			text.WriteString("\nfor your program:\n" + exports(addresses))
 		}
+		text.WriteString("\ntry, in another terminal:\n")
 	}
 	for _, command := range commands {
 		fmt.Fprintf(&text, "  %s %s\n", program, command)
