@@ -22,7 +22,7 @@ func main() {
 		signal.Notify(interrupts, os.Interrupt)
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	go heap.Limit(context.Background())
+	go heap.Limit()
 	code := run(ctx, os.Args[1:], cli.Streams{In: os.Stdin, Out: os.Stdout, Err: os.Stderr})
 	stop()
 	signal.Stop(interrupts)

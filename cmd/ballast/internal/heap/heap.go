@@ -23,5 +23,16 @@ func init() {
 	}
 }
 
-// Limit adjusts the collector to the size of the heap until ctx ends.
-func Limit(ctx context.Context) { budget.Keep(ctx) }
+// generous lasts for as long as the budget applies.
+var generous, endGenerous = context.WithCancel(context.Background())
+
+// KeepSmall returns to Go's default, for a command that runs for weeks beside other programs.
+func KeepSmall() { endGenerous() }
+
+// Limit adjusts the collector to the size of the heap until KeepSmall is called.
+func Limit() {
+	budget.Keep(generous)
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(budget.Least)
+	}
+}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/cmd/ballast/internal/heap"
 	"github.com/ballastdb/ballast/cmd/internal/durationflag"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/migrate/redismove"
@@ -76,6 +77,7 @@ func newRunCommand(a *cli.App) *cobra.Command {
 		o.Timeout = a.Timeout
 		o.Note = a.Note
 		o.Denied, o.Describe = cli.RoleRefused, cli.InWords
+		heap.KeepSmall()
 		return redismove.Run(ctx, c, o)
 	})
 	flags := cmd.Flags()
