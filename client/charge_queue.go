@@ -63,7 +63,7 @@ type pendingCharge struct {
 	tried atomic.Bool
 	// finished lets only one of several tries report the outcome.
 	finished sync.Once
-	// named gives the file its cluster's id, which the client may learn after it has written the file.
+	// named gives the file its cluster's id, which the client may learn only later.
 	named sync.Once
 	// reportedUnsaved reports a charge without a file once, however often it is tried.
 	reportedUnsaved sync.Once

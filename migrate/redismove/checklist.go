@@ -44,7 +44,7 @@ type checklist struct {
 	// stopped means that the operator has already stopped the writes, so every scan costs downtime.
 	stopped bool
 	// other describes something in Redis that is neither a balance nor an id, if it has any.
-	// unexplained does the same, but passes over excluded keys, and ids that only their values show.
+	// unexplained does the same, but skips excluded keys, and ids that only their values show.
 	other, unexplained string
 }
 

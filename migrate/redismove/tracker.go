@@ -20,8 +20,8 @@ type tracker struct {
 	conn    redis.Conn
 	timeout time.Duration
 	keys    nameSet
-	// limit is how many keys may wait. Beyond that, the tracker drops them all and sets missed, so a
-	// mover that waits for Ballast does not grow.
+	// limit is how many keys may wait. Beyond that, the tracker drops them all and sets missed, so
+	// a mover that waits for Ballast does not grow.
 	limit   atomic.Int64
 	missed  atomic.Bool
 	reports atomic.Int64

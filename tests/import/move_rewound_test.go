@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// goBackAndLose goes back after Ballast has booked two changes. The mover copies a third from Redis,
-// and Redis then restarts from its last snapshot.
+// goBackAndLose goes back after Ballast has booked two changes. The mover copies a third from
+// Redis, and Redis then restarts from its last snapshot.
 func (m *move) goBackAndLose(ledger string) {
 	m.says("credit "+ledger+"-a 8.00 --id "+ledger+":own", 0)
 	m.says("debit "+ledger+"-a 1.00 --id "+ledger+":repeated", 0)

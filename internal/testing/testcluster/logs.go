@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// KeepLog copies a whole log to the test's artifacts, which `go test -artifacts` keeps. A test's own
-// output has only the log's last lines. The name of the copy begins with that of the log's folder.
+// KeepLog copies a whole log to the test's artifacts, which `go test -artifacts` keeps. A test's
+// own output has only the log's last lines. The copy is named after the log's folder.
 func KeepLog(t testing.TB, log string) {
 	text, err := os.ReadFile(log)
 	if err != nil {
