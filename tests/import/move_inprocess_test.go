@@ -29,7 +29,7 @@ type innerMove struct {
 func newInnerMove(t *testing.T) *innerMove {
 	t.Helper()
 	m := &innerMove{stop: func() {}}
-	m.move = &move{t: t, dir: t.TempDir(), primary: redistest.Start(t), client: testmember.StartAt(t, 0, testmember.Host(), nil)}
+	m.move = &move{t: t, dir: moverDir(t), primary: redistest.Start(t), client: testmember.StartAt(t, 0, testmember.Host(), nil)}
 	_, err := m.client.CreateLedger(t.Context(), "usd", "USD", 2)
 	m.check(err)
 	m.primary.Do(t, "SET credit:alice 1000")

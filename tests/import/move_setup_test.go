@@ -34,7 +34,7 @@ type move struct {
 
 func newMove(t *testing.T, c *devCluster, replicas int) *move {
 	t.Helper()
-	m := &move{t: t, dir: t.TempDir(), primary: redistest.Start(t, "--repl-diskless-sync-delay", "0")}
+	m := &move{t: t, dir: moverDir(t), primary: redistest.Start(t, "--repl-diskless-sync-delay", "0")}
 	m.door = fmt.Sprint("127.0.0.1:", c.port+41)
 	m.env = append(c.environ(), "PATH="+c.bin+":"+os.Getenv("PATH"))
 	var err error
@@ -188,4 +188,15 @@ func (m *move) has(account string, want int64) {
 	if err != nil || a.GetPosted() != want {
 		m.t.Fatalf("%s has %d, want %d: %v", account, a.GetPosted(), want, err)
 	}
+}
+
+// moverDir returns a new directory whose path is short enough for the mover's socket.
+func moverDir(t *testing.T) string {
+	t.Helper()
+	dir, err := os.MkdirTemp("", "mover") //nolint:usetesting // t.TempDir has the test's whole name
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = os.RemoveAll(dir) })
+	return dir
 }
