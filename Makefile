@@ -24,13 +24,16 @@ help: ## List the targets
 # What ballastd does under load, for the compiler (make profile).
 PROFILE   := cmd/ballastd/load.pgo
 
-# Go reuses a compiled package only under the same flags, so the programs, their tests and the programs that tests build all get these.
+# Go reuses a compiled package only under the same flags, so the tests, the programs that they build and the linters all get these.
 # They leave out what only a debugger reads. `make build BUILD_FLAGS=` keeps it.
-BUILD_FLAGS    ?= -trimpath '-pgo=$(CURDIR)/$(PROFILE)' -gcflags=all=-dwarf=false -ldflags=-w
+BUILD_FLAGS    ?= -trimpath -gcflags=all=-dwarf=false -ldflags=-w
 # The compiler and vet end soon, so they need to collect garbage only if they grow large. Their output is the same.
 RARE_GC        := '-toolexec=env GOGC=off GOMEMLIMIT=1GiB'
 SHARED_GOFLAGS := $(BUILD_FLAGS) $(RARE_GC) $(shell $(GO) env GOFLAGS)
-build build-bench bench-sentinel demo demo-redis demo-recording test test-all test-slow test-portable test-bench guards power-cuts build-simulator nemesis compat test-lab: export GOFLAGS := $(SHARED_GOFLAGS)
+test test-all test-slow test-portable test-bench guards power-cuts build-simulator nemesis compat test-lab: export GOFLAGS := $(SHARED_GOFLAGS)
+# Only programs get the profile. Tests gain nothing from it, and would compile longer.
+PGO            ?= $(CURDIR)/$(PROFILE)
+build build-bench bench-sentinel demo demo-redis demo-recording: export GOFLAGS := '-pgo=$(PGO)' $(SHARED_GOFLAGS)
 
 guards power-cuts test-slow compat-all: export BALLAST_SLOW := 1
 
@@ -101,7 +104,7 @@ profile: build-bench ## Profile ballastd under load anew, for the compiler: 4 mi
 # ---- tests ----
 
 .PHONY: test
-test: ## The tests that need only Go, with a real cluster among them: 5 minutes; the last line is the summary
+test: ## The tests that need only Go, with a real cluster among them: 5 to 10 minutes; the last line is the summary
 	@$(GO) build -o $(TOOLBIN)/ ./tools/runtests && $(TOOLBIN)/runtests $(ARGS)
 
 .PHONY: test-all
@@ -137,7 +140,7 @@ power-cuts: ## Cut the power more than 10,000 times, while each kind of durable 
 fuzz: ## Run every fuzzer of the module for FUZZTIME (20s)
 	@$(GO) build -o $(TOOLBIN)/ ./tools/runfuzz && $(TOOLBIN)/runfuzz -time $(FUZZTIME) $(ARGS)
 
-# The overlay makes runs repeat exactly. It changes Go's runtime, so all packages are compiled again, which is faster without the profile.
+# The overlay makes runs repeat exactly. It changes Go's runtime, so all packages are compiled again.
 OVERLAY   ?= on
 
 .PHONY: build-simulator
@@ -146,8 +149,8 @@ build-simulator:
 ifeq ($(OVERLAY),off)
 	$(GO) test -c -vet=off -o .cache/sim/simulator ./tests/sim
 else
-	@$(GO) build -o $(TOOLBIN)/ ./tests/sim/overlay && GOFLAGS="$$GOFLAGS -pgo=off" $(TOOLBIN)/overlay .cache/sim/overlay
-	$(GO) test -c -vet=off -pgo=off -overlay .cache/sim/overlay/overlay.json -o .cache/sim/simulator ./tests/sim
+	@$(GO) build -o $(TOOLBIN)/ ./tests/sim/overlay && $(TOOLBIN)/overlay .cache/sim/overlay
+	$(GO) test -c -vet=off -overlay .cache/sim/overlay/overlay.json -o .cache/sim/simulator ./tests/sim
 endif
 
 .PHONY: simulate

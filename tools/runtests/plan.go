@@ -71,7 +71,7 @@ func newPlan(packages []goPackage, raced func(goPackage) bool, match string) pla
 	p := plan{
 		quick: batch{flags: run, env: []string{long.QuickVariable + "=1"}},
 		// With -short, property tests try fewer cases.
-		racing: batch{flags: slices.Concat(run, []string{"-race", "-pgo=off", "-short"})},
+		racing: batch{flags: slices.Concat(run, []string{"-race", "-short"})},
 		suites: batch{flags: ofSuites},
 		alone:  batch{flags: ofSuites},
 	}
