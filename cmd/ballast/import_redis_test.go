@@ -2,6 +2,7 @@ package main
 
 import (
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -31,6 +32,9 @@ func TestRedisMovesOver(t *testing.T) {
 			t.Errorf("%q: exit %d, want %d and %q\n%s%s", args, r.code, code, says, r.out, r.err)
 		}
 	}
+	check(cli.ExitFailed, `Redis has other keys such as "other"`, importing...)
+	from = append(from, "--exclude", "other")
+	importing = slices.Clip(append(importing, "--exclude", "other"))
 	check(cli.ExitDone, "opens 3 accounts", append(importing, "--dry-run")...)
 	if len(f.sent) > 0 {
 		t.Errorf("a dry run sent %v", f.sent)
