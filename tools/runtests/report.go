@@ -46,12 +46,12 @@ type report struct {
 // testID names a test. Without a test, it stands for the package as a whole.
 type testID struct{ pkg, test string }
 
-// outcome is pass, skip or fail, or long or slow for a test that is left to that tier. A skip has a
-// reason.
+// outcome is pass, skip or fail, or long or slow for a test that is left to that tier, or parent for
+// a test that counts as its subtests. A skip has a reason.
 type outcome struct{ action, reason string }
 
 // severity orders the actions from the best to the worst.
-var severity = map[string]int{"long": 1, "slow": 2, "pass": 3, "skip": 4, "fail": 5}
+var severity = map[string]int{"long": 1, "slow": 2, "parent": 3, "pass": 4, "skip": 5, "fail": 6}
 
 // excused matches the reasons for a skip that no installation removes: the test runs only on
 // request, the machine does not allow it, or it needs data that is not in the repository.
@@ -202,8 +202,8 @@ func (r *report) closePackage(e event, p *packageRun) {
 		case t.action == "pass" && !t.parent:
 			passes++
 			r.count(e.Package, name, outcome{action: "pass"})
-		case t.action == "pass" && r.outcomes[testID{e.Package, name}].action == "long":
-			delete(r.outcomes, testID{e.Package, name}) // it counts as its subtests
+		case t.action == "pass":
+			r.count(e.Package, name, outcome{action: "parent"})
 		}
 		if r.verbose && t.action != "fail" {
 			fmt.Fprint(r.out, t.output.String())

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 // lines of `go test -json`, shortened to what the report reads.
@@ -96,6 +98,18 @@ func TestSummary(t *testing.T) {
 				t.Errorf("%q is missing in:\n%s", c.says, out.String())
 			}
 		})
+	}
+}
+
+func TestALongTestWithSubtestsIsNotLeftOnceItHasRun(t *testing.T) {
+	skipped := strings.ReplaceAll(strings.TrimSuffix(skipsOnce, good), "no network", long.Reason) + `{"Action":"pass","Package":"p"}` + "\n"
+	ran := strings.ReplaceAll(subtests, `"fail"`, `"pass"`)
+	r := newReport(&strings.Builder{}, false)
+	if err := r.read(strings.NewReader(skipped + ran + skipped)); err != nil {
+		t.Fatal(err)
+	}
+	if left := r.with("long"); len(left) > 0 {
+		t.Errorf("%v is left to make test-all", left)
 	}
 }
 
