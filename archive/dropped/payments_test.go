@@ -50,9 +50,11 @@ func TestAChargebackNamesTheNewNumberOfItsPayment(t *testing.T) {
 	credit := func(sequence uint64) *ballastv1.Entry {
 		return &ballastv1.Entry{Sequence: sequence, Kind: ballastv1.EntryKind_ENTRY_KIND_CREDIT, OperationId: "paid"}
 	}
-	dispute := &Item{Status: Missing,
+	dispute := &Item{
+		Status:    Missing,
 		Entry:     &ballastv1.Entry{Sequence: 12, Chargeback: &ballastv1.ChargebackRecord{PaymentSequence: 11}},
-		Operation: client.NewChargeback(client.Dispute{Sequence: 11})}
+		Operation: client.NewChargeback(client.Dispute{Sequence: 11}),
+	}
 	items := []*Item{{Entry: credit(11)}, dispute}
 	a := &applier{Loss: &Loss{Shared: 10, Items: items, live: newLive(nil, 10, items)}}
 	a.live.see(credit(25))

@@ -426,7 +426,6 @@ func (f *fakeCluster) GetStatement(_ context.Context, request *ballastv1.GetStat
 		return nil, historyExpired()
 	}
 	for _, e := range slices.Backward(f.entries) {
-
 		if e.GetDebitAccount() == request.GetAccount() || e.GetCreditAccount() == request.GetAccount() {
 			response.Entries = append(response.Entries, e)
 		}

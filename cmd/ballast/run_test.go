@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -571,7 +572,7 @@ func TestHelpGolden(t *testing.T) {
 		}
 		fmt.Fprintf(&got, "==== ballast %s\n%s\n", strings.Join(path, " "), out.String())
 		for _, child := range cmd.Commands() {
-			walk(child, append(path[:len(path):len(path)], child.Name()))
+			walk(child, append(slices.Clip(path), child.Name()))
 		}
 	}
 	walk(newRoot(&cli.App{}), nil)

@@ -48,7 +48,8 @@ func grouped(number string) template.HTML {
 	out.WriteString(html.EscapeString(whole))
 	switch belowCent := strings.HasPrefix(digits, "0.00"); {
 	case len(fraction) > keptDecimals && !belowCent:
-		out.WriteString("." + html.EscapeString(fraction[:keptDecimals]) + `<span class="fine">` + html.EscapeString(fraction[keptDecimals:]) + `</span>`)
+		out.WriteString("." + html.EscapeString(fraction[:keptDecimals]))
+		out.WriteString(`<span class="fine">` + html.EscapeString(fraction[keptDecimals:]) + `</span>`)
 	case fraction != "":
 		out.WriteString("." + html.EscapeString(fraction))
 	}

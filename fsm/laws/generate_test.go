@@ -239,8 +239,7 @@ func (g *generator) add(s step) {
 func (g *generator) undoing() step {
 	a := g.action(pick(g, format.KindHold, format.KindHold, format.KindDebit, format.KindDebit, format.KindUpTo, format.KindBoundedDebit))
 	if g.isNewest() && g.oneIn(3) {
-		back := action{ID: a.ID, Kind: pick(g, format.KindPayout, format.KindChargeback, format.KindChargeback)}
-		back.Terms = &format.Terms{}
+		back := action{ID: a.ID, Kind: pick(g, format.KindPayout, format.KindChargeback, format.KindChargeback), Terms: &format.Terms{}}
 		back.account = "a"
 		if choiceOf(back.Kind).fill(g, &back) {
 			return step{actions: []action{back}, twin: undone}

@@ -267,9 +267,10 @@ func (u *unit) makeTopUp(p *policyDraft, amount int64) {
 	p.made++
 	p.wait = waitsNot
 	slot, rec := u.state.topUps.next(u.state.index)
-	d := topUpDraft{slot: slot, price: p.price,
-		amount: amount, created: now, leased: now, keyLifetime: p.keyLifetime, account: t.slot, state: TopUpOpen,
-		grantLifetime: p.grantLifetime, priced: p.price.isPrice(), id: topUpID(t.id, p.since, p.made)}
+	d := topUpDraft{
+		slot: slot, price: p.price, amount: amount, created: now, leased: now, keyLifetime: p.keyLifetime, account: t.slot,
+		state: TopUpOpen, grantLifetime: p.grantLifetime, priced: p.price.isPrice(), id: topUpID(t.id, p.since, p.made),
+	}
 	p.open = slot + 1
 	t.setFlag(flagAwaitsGrant, d.priced)
 	u.acceptTopUp(u.caused(&d), EntryTopUpOpened, t, &d, 0)

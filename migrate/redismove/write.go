@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -99,7 +100,7 @@ var (
 func (m *mover) newScript() *script {
 	s := &script{Needs: balanceCommands, keys: []string{m.servers.markerKey + stateSuffix}}
 	if m.IDs != nil && m.bringsIDs() {
-		s.Needs = append(s.Needs[:len(s.Needs):len(s.Needs)], idCommands...)
+		s.Needs = append(slices.Clip(s.Needs), idCommands...)
 	}
 	return s
 }

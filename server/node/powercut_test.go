@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -158,7 +159,7 @@ func (w *writers) note(name string) {
 func (w *writers) soFar() []string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.acknowledged[:len(w.acknowledged):len(w.acknowledged)]
+	return slices.Clip(w.acknowledged)
 }
 
 func (w *writers) create(name string) (acknowledged bool) {
