@@ -43,7 +43,7 @@ func TestAMemberWithAWrongClockAcceptsTokensAndCertificates(t *testing.T) {
 }
 
 func TestReadsOfAQuietClusterAreTrueNow(t *testing.T) {
-	// The test counts entries. A cluster of peers would be less than a second old, and not yet quiet.
+	// The test counts entries. A cluster of peers would be too young to be quiet.
 	b := openBank(t, testcluster.Options{ByHand: true, Config: map[string]string{"clock_step_limit": "unlimited"}})
 	c, ctx := b.client, b.ctx()
 	day := client.CalendarCap{Period: client.Day, Limit: 10, From: time.Now().UTC().Add(-time.Hour).Format("2006-01-02T15:04:05")}

@@ -46,8 +46,8 @@ type report struct {
 // testID names a test. Without a test, it stands for the package as a whole.
 type testID struct{ pkg, test string }
 
-// outcome is pass, skip or fail, or long or slow for a test that is left to that tier, or parent for
-// a test that counts as its subtests. A skip has a reason.
+// outcome is pass, skip or fail, or long or slow for a test that is left to that tier, or parent
+// for a test that counts as its subtests. A skip has a reason.
 type outcome struct{ action, reason string }
 
 // severity orders the actions from the best to the worst.
