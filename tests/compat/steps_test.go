@@ -101,23 +101,22 @@ func (b billing) sendCharges() {
 	}
 }
 
-// sendFiles lets this tree's library send a copy of the pending files.
+// sendFiles hands the pending files over to this tree's library. They name neither a cluster nor an
+// address, so no client sends them by itself.
 func (b billing) sendFiles() {
 	b.t.Helper()
-	dir := filepath.Join(b.t.TempDir(), "charges")
-	command(b.t, b.dir, "cp", "-a", "charges", dir)
-	if files, err := os.ReadDir(dir); len(files) != len(storedJobs()) {
+	files, err := filepath.Glob(filepath.Join(b.dir, "charges", "*.gocharge"))
+	if len(files) != len(storedJobs()) {
 		b.t.Fatalf("there are %d pending files: %v", len(files), err)
 	}
-	c := b.connect(client.WithChargesDir(dir), client.WithOnUncharged(func(client.Charge) {})) // check compares the losses
+	c := b.connect(client.WithoutChargesDir(), client.WithOnUncharged(func(client.Charge) {})) // check compares the losses
 	defer func() { must(b.t, c.Close()) }()
-	b.awaitCondition("the pending charges are sent", func() error {
-		pending, err := filepath.Glob(filepath.Join(dir, "*.gocharge"))
-		if len(pending) > 0 {
-			return fmt.Errorf("%d files are left", len(pending))
-		}
-		return err
-	})
+	for _, file := range files {
+		content, err := os.ReadFile(file)
+		must(b.t, err)
+		_, err = c.RepeatCharge(b.t.Context(), string(content)) // it fails if the charge stays pending
+		must(b.t, err)
+	}
 }
 
 // passIDWindow moves the clocks, and checks that the member forgets.
