@@ -104,7 +104,10 @@ async function collect(shop: Shop, account: string): Promise<HttpError | undefin
   } else if (!active && paidUntil && paid_by && (await hasGoneBack(shop, paid_by))) {
     await ballast.setLabels(account, { remove: ["paid_until"] });
   }
-  if (state === "stopping" && (payment || !wasInFlight)) await ballast.setLabels(account, { remove: ["plan"] });
+  if (state === "stopping" && (payment || !wasInFlight)) {
+    // The order ends with the plan. A payment that still arrives for it is refunded, and must not pay for a later month.
+    await ballast.setLabels(account, { labels: { plan_order: nextOrder }, remove: ["plan"] });
+  }
 }
 
 /** Reports whether disputes or refunds have taken all of a payment, so that nothing is left to charge back. */

@@ -195,6 +195,24 @@ test("a charge that is still in flight when its order is stopped buys its credit
   assert.equal((await ballast.getAccount("roy")).labels?.plan, undefined);
 });
 
+test("a payment that arrives after its plan has ended pays for no later month", async (t) => {
+  t.mock.method(console, "error", () => {});
+  const rut = await newCustomer(product, "rut");
+  const keys: string[] = [];
+  const checkout: Checkout = (payment) => {
+    keys.push(payment.key);
+    return isDown(payment);
+  };
+  await assert.rejects(subscribe({ ...product.services, checkout }, "rut"), /timeout/);
+  await rut.call("DELETE", "/billing/plan");
+  await ballast.advanceClock({ by: "10m" });
+  await product.collect();
+
+  await assert.rejects(subscribe({ ...product.services, checkout }, "rut"), /timeout/);
+  await rut.call("DELETE", "/billing/plan");
+  assert.equal(new Set(keys).size, 2); // with the first key, it would find the late payment, which staff have refunded
+});
+
 test("only the card that the customer has agreed to pays a first month, and her present card pays a renewal", async () => {
   const [sal, sue] = [await newCustomer(product, "sal", "visa-0002"), await newCustomer(product, "sue", "visa-0002")];
   await assert.rejects(subscribe({ ...product.services, checkout: isDown }, "sal"), /timeout/);
