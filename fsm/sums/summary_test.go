@@ -21,10 +21,14 @@ func sampleRecords() map[uint32][]record {
 		4: {{sequence: 66, kind: 5, booked: 1000, column: noColumn}},
 		9: {
 			{sequence: 67, previous: 3, late: 100, kind: 29, inGrants: -5, booked: 900, amount: 5, free: 5, column: Expired},
-			{sequence: 70, previous: 67, kind: 2, deferred: -4, currency: currencyOf("EUR"),
-				booked: 1001, event: math.MinInt64 + 1001, amount: math.MaxInt64, code: math.MaxUint32, child: 12, column: Used},
-			{sequence: 70, previous: 67, kind: 15, direction: 1, codeDistance: 9, restricted: 2, disputed: -3,
-				booked: 1001, event: 1001, amount: 1, column: Refunded, unknownCode: true},
+			{
+				sequence: 70, previous: 67, kind: 2, deferred: -4, currency: currencyOf("EUR"),
+				booked: 1001, event: math.MinInt64 + 1001, amount: math.MaxInt64, code: math.MaxUint32, child: 12, column: Used,
+			},
+			{
+				sequence: 70, previous: 67, kind: 15, direction: 1, codeDistance: 9, restricted: 2, disputed: -3,
+				booked: 1001, event: 1001, amount: 1, column: Refunded, unknownCode: true,
+			},
 		},
 	}
 }

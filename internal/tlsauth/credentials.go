@@ -104,7 +104,8 @@ var errWrongSide = errors.New("client credentials cannot be used by a server, no
 
 func authInfo(state tls.ConnectionState) AuthInfo {
 	return AuthInfo{
-		State: state, SecurityLevel: credentials.PrivacyAndIntegrity}
+		State: state, SecurityLevel: credentials.PrivacyAndIntegrity,
+	}
 }
 
 // serverSide makes a configuration for each handshake, so that new connections use reloaded

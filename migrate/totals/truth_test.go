@@ -37,8 +37,10 @@ func (s *statement) settle(t *testing.T) map[int]Finding {
 	if err := in.FindHeader(t.Context(), []string{"date", "amount"}); err != nil {
 		t.Fatal(err)
 	}
-	search := Search{ID: -1, Time: 0, Kind: -1, Accounts: [2]int{-1, -1}, Amounts: [2]int{3, -1}, Places: 2,
-		TotalLines: slices.Clone(s.declared)}
+	search := Search{
+		ID: -1, Time: 0, Kind: -1, Accounts: [2]int{-1, -1}, Amounts: [2]int{3, -1}, Places: 2,
+		TotalLines: slices.Clone(s.declared),
+	}
 	for {
 		found, err := Find(t.Context(), in, search)
 		if err != nil {

@@ -206,8 +206,10 @@ func answerToWire(a Answer) *raftv1.CensusResponse {
 }
 
 func answerFromWire(r *raftv1.CensusResponse) Answer {
-	answer := Answer{ID: string(r.GetId()), Epoch: r.GetRecoveryEpoch(), Confirmed: r.GetConfirmed(), Original: r.GetOriginalAddress(),
-		Index: r.GetConfigurationIndex()}
+	answer := Answer{
+		ID: string(r.GetId()), Epoch: r.GetRecoveryEpoch(), Confirmed: r.GetConfirmed(), Original: r.GetOriginalAddress(),
+		Index: r.GetConfigurationIndex(),
+	}
 	for _, m := range r.GetMembers() {
 		answer.Members = append(answer.Members, Member{ID: string(m.GetId()), Address: string(m.GetAddress()), Voter: m.GetVoter()})
 	}

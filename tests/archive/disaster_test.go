@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -243,7 +244,7 @@ func TestArchiverRole(t *testing.T) {
 	as := func(role tlsauth.Role) {
 		files, err := b.cluster.Issue(role, role.String())
 		must(t, err)
-		b.env = append(operator[:len(operator):len(operator)], certificateEnv(files)...)
+		b.env = append(slices.Clip(operator), certificateEnv(files)...)
 	}
 	as(tlsauth.Writer)
 	b.run(1, []string{"ballast", "archive", "run", target, "--once"}, "needs the role archiver")
