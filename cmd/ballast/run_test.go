@@ -21,11 +21,12 @@ import (
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/testing/golden"
+	"github.com/ballastdb/ballast/internal/testing/leftover"
 	"github.com/ballastdb/ballast/internal/version"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m, leftover.OfRaft()) }
 
 // session runs commands against one fake cluster.
 type session struct {

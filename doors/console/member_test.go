@@ -15,13 +15,14 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/callername"
+	"github.com/ballastdb/ballast/internal/testing/leftover"
 	"github.com/ballastdb/ballast/internal/testing/testaddr"
 	"github.com/ballastdb/ballast/internal/testing/testcheck"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/node/testmember"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m, leftover.OfRaft()) }
 
 // site is one real member with TLS and a console, and a browser that is signed in as a reader.
 type site struct {

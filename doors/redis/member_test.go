@@ -8,13 +8,14 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/testing/leftover"
 	"github.com/ballastdb/ballast/internal/testing/resptest"
 	"github.com/ballastdb/ballast/internal/testing/testaddr"
 	"github.com/ballastdb/ballast/internal/testing/testcheck"
 	"github.com/ballastdb/ballast/server/node/testmember"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m, leftover.OfRaft()) }
 
 // site is one real member that answers Redis clients, with ledger usd and account alice in it.
 type site struct {

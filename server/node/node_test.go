@@ -19,6 +19,7 @@ import (
 	"google.golang.org/grpc/health/grpc_health_v1"
 	"google.golang.org/grpc/status"
 
+	"github.com/ballastdb/ballast/internal/testing/leftover"
 	"github.com/ballastdb/ballast/internal/testing/testaddr"
 	"github.com/ballastdb/ballast/internal/testing/testcheck"
 	"github.com/ballastdb/ballast/internal/wait"
@@ -28,10 +29,7 @@ import (
 	"github.com/ballastdb/ballast/server/offline"
 )
 
-// Raft may never answer a call that was made while it shut down: cluster.Await says so.
-func TestMain(m *testing.M) {
-	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/ballastdb/ballast/server/cluster.Await.func1"))
-}
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m, leftover.OfRaft()) }
 
 // running is a member that Run runs within the test.
 type running struct {
