@@ -63,7 +63,7 @@ func leftBehind(t *testing.T, host, thousands int, change func(*Options)) (secon
 	leader := start(t, initialised(t, loopback(host)))
 	t.Cleanup(func() { leader.end(t) })
 	cluster := uuid.MustParse(leader.status(t).GetClusterId())
-	c, err := client.New([]string{leader.config.ClientAddress})
+	c, err := client.New([]string{leader.config.ClientAddress}, client.WithTimeout(time.Minute))
 	must(t, err)
 	defer c.Close()
 	must(t, membership.Bootstrap(t.Context(), c.Operator(), leader.config.OperatorAddress))

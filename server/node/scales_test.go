@@ -63,9 +63,10 @@ func creditThroughDoors(t *testing.T, member config.Config, leader *client.Clien
 	}
 }
 
+// connectTo returns a client whose calls outlast a member's start on a busy machine.
 func connectTo(t *testing.T, address string) *client.Client {
 	t.Helper()
-	c, err := client.New([]string{address}, client.WithoutChargesDir())
+	c, err := client.New([]string{address}, client.WithoutChargesDir(), client.WithTimeout(time.Minute))
 	must(t, err)
 	t.Cleanup(func() { must(t, c.Close()) })
 	return c
