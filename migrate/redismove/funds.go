@@ -9,15 +9,9 @@ import (
 )
 
 // A caller repeats a debit in Redis if Ballast's answer was lost. If Redis refuses it for lack of
-// money, the caller delivers nothing, and Redis stores no id. So settling books a debit only if
-// Redis could have paid it, both when the operator went back and now, and if the balance shows no
-// refill in between. Redis keeps no lowest balance. To rule out every refusal, settling would have
-// to list the debits of every account in use, and an operator could not check that many.
-
-// smallRise divides a balance to give the rise that shows no refill. It is a compromise, and no
-// proof: a balance that was spent and refilled can end anywhere, even below where it began. Without
-// it, any small payment to a large balance would list that account's debits.
-const smallRise = 10
+// money, the caller delivers nothing, and Redis stores no id. Redis keeps no lowest balance either,
+// and a balance that was spent and refilled can end anywhere. So settling books a debit only if
+// Redis could have paid it when the operator went back, and if no program has changed the balance.
 
 // settledFunds has, for each account, what the entries that were settled so far tell.
 type settledFunds map[string]funds
@@ -54,16 +48,19 @@ func (s settledFunds) ownBalances(balances map[string]redisbook.Balance) map[str
 	return own
 }
 
-// covers takes the entries of the next operation, and reports whether Redis could have paid it.
-func (s settledFunds) covers(entries []*ballastv1.Entry, own map[string]ownBalance) bool {
+// doubt takes the entries of the next operation, and says why Redis may have refused a repeat of
+// it. It returns "" if Redis could have paid it all the time.
+func (s settledFunds) doubt(entries []*ballastv1.Entry, own map[string]ownBalance) (reason string) {
 	for account, e := range s.see(entries) {
-		f, now := s[account], own[account]
-		refilled := now.most-f.start > f.start/smallRise
-		if e.added < 0 && (f.start < f.debited || now.least < -e.added || refilled) {
-			return false
+		switch f, now := s[account], own[account]; {
+		case e.added >= 0:
+		case f.start < f.debited, now.least < -e.added:
+			return reasonFunds
+		case now.most != f.start:
+			reason = reasonChanged
 		}
 	}
-	return true
+	return reason
 }
 
 // recallFunds reads the entries again that were settled before this session.

@@ -57,6 +57,7 @@ const (
 	reasonNoID      = "no_id"     // Redis keeps no such ids
 	reasonExpired   = "expired"   // Redis may have forgotten the id
 	reasonFunds     = "funds"     // Redis may have refused a repeat for lack of money
+	reasonChanged   = "changed"   // the balance has changed, so Redis may have lacked the money for a while
 	reasonClaimed   = "claimed"   // Redis has the id, but the program may have claimed it for Ballast
 	reasonOtherForm = "other"     // Redis has no such operation, so a caller would have sent another
 	reasonAutomatic = "automatic" // Redis's programs may have made the same expiry or renewal
@@ -110,8 +111,8 @@ func (m *mover) settleEntries(ctx context.Context, entries []*ballastv1.Entry, n
 	s, own := m.scriptWithList(), m.funds.ownBalances(balances)
 	for _, operation := range operationsIn(entries) {
 		doubt := reason
-		if reason == "" && !m.funds.covers(operation, own) {
-			doubt = reasonFunds
+		if reason == "" {
+			doubt = m.funds.doubt(operation, own)
 		}
 		b, err := m.bookingOf(s, operation, balances, doubt)
 		if err != nil {

@@ -44,7 +44,7 @@ func (m *move) listed(reasons map[string]string) map[string]string {
 
 // Redis lacks operations of every kind. The mover books only what it is sure of.
 func moveLeftWithListedEntries(m *move) {
-	m.primary.Do(m.t, "MSET b:lil 2000 b:lou 2000 left:0 1")
+	m.primary.Do(m.t, "MSET b:lil 2000 b:lou 2000 b:lyn 100 left:0 1")
 	m.follow("--ids 'left:*'")
 	m.says(m.leaving("unbooked"), 0, "Redis serves already")
 	m.says("redis move switch --claim-time 1ms", 0, "go:")
@@ -55,11 +55,11 @@ func moveLeftWithListedEntries(m *move) {
 	for _, change := range []string{
 		"debit lou 4.00 --id left:1", "credit lou 0.10 --id left:2",
 		"debit lil 0.01 --id plain-1", "debit lil 0.02 --id plain-2", "hold capture job 1.00 --id left:3",
-		"account create lee --ledger unbooked", "transfer lil lee 0.04 --id left:4", "credit lil 0.08 --id settled:left:0",
+		"account create lee --ledger unbooked", "transfer lyn lee 0.04 --id left:4", "credit lil 0.08 --id settled:left:0",
 	} {
 		m.says(change, 0)
 	}
-	m.has("lil", 1901)
+	m.has("lil", 1905)
 	m.says(strings.Replace(m.leaving("unbooked"), "--callers-stopped", "", 1), 2, "top-up workers")
 	m.says(m.leaving("unbooked")+" --dry-run", 0, "Redis is current up to entry", "Nothing was changed")
 	m.answers("DECRBY b:lou 1", "NOREPLICAS")
@@ -69,18 +69,20 @@ func moveLeftWithListedEntries(m *move) {
 	m.primary.Do(m.t, "DECRBY b:lou 1500", "SET left:2 1", "INCRBY b:lou 10", "DECRBY b:lil 1") // left:2 and plain-1 come again
 
 	m.startMover("--ids 'left:*'")
-	entries := m.listed(map[string]string{"plain-1": "no_id", "plain-2": "no_id", "left:3": "other", "settled:left:0": "other"})
+	entries := m.listed(map[string]string{
+		"left:1": "changed", "plain-1": "no_id", "plain-2": "no_id", "left:3": "other", "settled:left:0": "other",
+	})
 	m.says("debit lil 1.00", 1, "on standby")
-	m.answers("MGET b:lil b:lou b:lee left:1", "[1995 110 4 1]")
+	m.answers("MGET b:lil b:lou b:lyn b:lee left:4", "[1999 510 96 4 1]")
 	for _, step := range []string{"switch", "finish"} {
 		m.says("redis move "+step, 1, "has not settled")
 	}
-	m.says("redis move back --book "+entries["plain-2"], 0, "3 listed entries")
+	m.says("redis move back --book "+entries["plain-2"], 0, "4 listed entries")
 	m.says("redis move back --book "+entries["plain-2"], 1, "is not listed")
 	m.startMover("--ids 'left:*'")
 	m.says("redis move back --book all --drop "+entries["plain-1"], 0, "the mover has settled")
 	m.agrees()
-	m.answers("MGET b:lil b:lou b:lee left:3", "[1901 110 4 1]")
+	m.answers("MGET b:lil b:lou b:lee left:3", "[1905 110 4 1]")
 	m.has("lou", 110)
 	m.says("redis move switch --claim-time 1ms", 0, "go:")
 	m.says("credit lou 1.00", 0)
@@ -143,10 +145,11 @@ func moveLeftWithReplicaBehind(m *move) {
 	m.primary.Do(m.t, "REPLICAOF NO ONE")
 	m.answers("DECRBY b:bo 5", "NOREPLICAS")
 	m.says(leaving, 0, "back:")
-	m.answers("DECRBY b:bo 5", "1995")
+	m.primary.Do(m.t, "SET b:bea 5")
 	m.follow(ids)
-	m.answers("GET b:bo", "1895")
-	m.has("bo", 1895)
+	m.answers("GET b:bo", "1900")
+	m.has("bo", 1900)
+	m.has("bea", 5)
 }
 
 // The test leaves both sides as Ballast does when it fails before it has recorded "go".

@@ -334,10 +334,15 @@ func (o *outage) leave() {
 	}
 }
 
-var settledLine = regexp.MustCompile(`Settled up to entry \d+: [1-9]\d* booked in Redis, [1-9]\d* that Redis had already, 0 listed`)
+var settledLine = regexp.MustCompile(`Settled up to entry \d+: [1-9]\d* booked in Redis, [1-9]\d* that Redis had already, \d+ listed`)
 
 // checkSettled waits for the mover, sends every call again, and compares both sides with the count.
+// Redis has refused none of the shop's calls, so the operator books the debits that are listed.
 func (o *outage) checkSettled() {
+	if out := o.says("redis move status --wait", 5, "listed entr", " changed"); strings.Contains(out, " funds") {
+		o.t.Errorf("every balance covers its debits:\n%s", out)
+	}
+	o.says("redis move back --book all", 0, "the mover has settled")
 	o.says("redis move status --wait", 0, "Redis serves.", " 0 differences")
 	o.awaitLoad()
 	o.stop()

@@ -114,8 +114,8 @@ func TestMoveWritesTheIDsThatAnEarlierMoverMissed(t *testing.T) {
 	}
 }
 
-// Redis refuses the repeat of a debit, and the customer pays before the mover settles. A balance
-// that has only fallen, or has hardly risen, shows no such refill.
+// Redis refuses the repeat of a debit, and the customer pays before the mover settles. The balance
+// can end anywhere, so only an unchanged balance rules that out.
 func TestSettlingListsADebitOfABalanceThatWasRefilled(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -123,9 +123,9 @@ func TestSettlingListsADebitOfABalanceThatWasRefilled(t *testing.T) {
 		listed  int
 		balance string
 	}{
-		"refilled":      {[]string{"DECRBY credit:alice 800", "INCRBY credit:alice 5000"}, 1, "5100"},
-		"only spent":    {[]string{"DECRBY credit:alice 500"}, 0, "100"},
-		"a small bonus": {[]string{"INCRBY credit:alice 50"}, 0, "650"},
+		"to more":   {[]string{"DECRBY credit:alice 800", "INCRBY credit:alice 5000"}, 1, "5100"},
+		"to less":   {[]string{"DECRBY credit:alice 800", "INCRBY credit:alice 500"}, 1, "600"},
+		"unchanged": {[]string{"INCRBY credit:bob 50"}, 0, "600"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := newSwitchedMove(t)
