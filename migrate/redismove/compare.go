@@ -180,6 +180,9 @@ func (m *mover) difference(p pair) Difference {
 		return m.describe(p, Refused, "the account belongs to ledger "+p.ours.GetLedger())
 	case m.phase.copiesFromRedis() && moved:
 		d = m.describe(p, Charged, "moved by "+m.format(posted-movement.Before)+" in Ballast")
+		if m.servers.notes.Lost[theirs.Account] && theirs.Units != movement.Before {
+			d = m.describe(p, Lost, "Redis has lost data, and Ballast had "+m.format(movement.Before)+" before the balance "+d.Detail)
+		}
 		d.last = movement.Last
 		return d
 	case m.phase.copiesFromRedis() && !theirs.Exists && posted != 0 && !m.MissingAsZero:

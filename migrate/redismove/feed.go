@@ -280,7 +280,7 @@ func (f *feed) forget(seen []Difference) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, d := range seen {
-		if d.Kind == Charged && f.notes.Moved[d.Account].Last == d.last {
+		if d.shows(f.notes.Moved[d.Account]) {
 			delete(f.notes.Moved, d.Account)
 		}
 	}

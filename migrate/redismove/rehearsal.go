@@ -15,7 +15,7 @@ import (
 func (m *mover) takeBack(ctx context.Context, seen []Difference) error {
 	var sequences []uint64
 	for _, d := range seen {
-		if moved, _ := m.feed.moved(d.Account); d.Kind == Charged && moved.Last == d.last {
+		if moved, _ := m.feed.moved(d.Account); d.shows(moved) {
 			sequences = append(sequences, moved.Rehearsed...)
 		}
 	}

@@ -133,9 +133,12 @@ type Difference struct {
 	Ballast string `json:"ballast"`
 	Detail  string `json:"detail"`
 
-	last     uint64 // of Charged: the newest entry
+	last     uint64 // if money has moved in Ballast while Redis serves: the newest entry
 	distance int64  // of Written, if the key exists: what Redis has more than it should
 }
+
+// shows reports whether the difference includes all of an account's movement.
+func (d Difference) shows(m movement) bool { return d.last != 0 && d.last == m.Last }
 
 // Terms is what an account has that Redis cannot hold.
 type Terms struct {

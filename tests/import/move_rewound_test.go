@@ -100,6 +100,27 @@ func moveFromRedisThatLosesCopiedChanges(m *move) {
 	}
 }
 
+// A rehearsal's charge is still open when Redis loses a payment of the same account.
+func moveFromRedisThatLosesDataInARehearsal(m *move) {
+	m.primary.Do(m.t, "MSET b:masked-a 1500 b:masked-b 1000")
+	m.follow()
+	m.says("redis move rehearse", 0)
+	m.says("debit masked-a 0.07", 0)
+	m.says("debit masked-b 0.07", 0)
+	m.says("redis move rehearse --end", 0)
+	m.primary.Do(m.t, "MULTI", "FLUSHDB", "MSET b:masked-a 1000 b:masked-b 1000", "EXEC")
+	m.ends("has come back empty")
+	m.startMover("--accept source")
+	m.says("redis move status --wait", 5, "masked-a lost 10.00 14.93", "masked-b charged", "send each lost change to Redis again")
+	m.says("redis move accept "+m.code(), 0)
+	m.agrees()
+	m.has("masked-a", 1000)
+	m.has("masked-b", 1000)
+	if !strings.Contains(m.log(), `Overwriting account "masked-a": Redis has lost data, and Ballast had 15.00`) {
+		m.t.Error("the log lacks the overwritten amount")
+	}
+}
+
 // Redis loses the record of going back without Ballast, and the entry that settling has booked.
 func moveLeftAndRewound(m *move) {
 	const ids = "--ids 'undone:*'"

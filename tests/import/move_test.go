@@ -83,6 +83,7 @@ func TestMove(t *testing.T) {
 		"noteless":  {0, moveBackAndRewindWithoutNotes},
 		"rewound":   {0, moveBackAndRewindToBallastsTurn},
 		"ancient":   {0, moveBackAndRewindPastTheSwitch},
+		"masked":    {0, moveFromRedisThatLosesDataInARehearsal},
 		"copied":    {0, moveFromRedisThatLosesCopiedChanges},
 	} {
 		t.Run(ledger, func(t *testing.T) {
