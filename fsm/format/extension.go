@@ -32,6 +32,9 @@ type Extension struct {
 	// OpeningBalance marks a credit, debit or new grant that books a balance from another system,
 	// and the reversal of such an entry.
 	OpeningBalance bool
+	// WhollyOpening marks a new grant that is an opening balance, from cluster version 14 on. Its
+	// OtherDebt is an opening balance too, and the price of a period is no money to charge.
+	WhollyOpening bool
 
 	// Chargeback is set on a chargeback, and on its reversal. OfPayout marks the reversal of a
 	// payout.
@@ -215,7 +218,7 @@ func (x *Extension) code(c *coder) {
 	c.flags(&hasParts, &hasLevels, &hasDue, &hasGrant, &hasOverdraft, &hasCounted, &x.Overrun, &hasExcess, &hasTerms, &hasAlert,
 		&hasDebtEnd, &hasOtherDebt, &hasLater, &hasChargeback, &x.OfPayout, &hasDisputed, &hasRestricted, &hasAllowanceAlert,
 		&hasCountedCode, &hasExtra, &hasRefusing, &hasEffect, &x.OpeningBalance, &hasUncharged, &x.ForHold,
-		&x.PausesTopUps)
+		&x.PausesTopUps, &x.WhollyOpening)
 	if hasParts {
 		length(c, &x.Parts, MaxParts)
 		for i := range x.Parts {

@@ -351,6 +351,9 @@ func (g *generator) openingPlan(a *action) {
 	}
 	t.Schedule = format.Schedule{Period: format.PeriodFixed, Length: length, From: start - length/3}
 	t.PeriodEnd = t.From + ((g.pair.first.state.LogTime()-t.From)/length+1)*length
+	if g.follows(format.Version14) && g.oneIn(3) { // a trial
+		t.From = t.PeriodEnd
+	}
 }
 
 // mergeAllowance makes an operation keep some terms. It puts the present ones in their places,

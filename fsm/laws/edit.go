@@ -98,6 +98,8 @@ func (j *Judge) judgeOpeningPlan(a *account, t *format.AllowanceTerms, before, a
 		j.report(7, a, "an opening balance changes a plan", "had %+v and has %+v", was, is)
 	case gained != t.Left || is.End != t.PeriodEnd:
 		j.report(7, a, "an opening balance has other credit or dates", "gets %d until %d for %+v", gained, is.End, *t)
+	case is.Number == 0 && gained > 0 && !a.grants[len(a.grants)-1].free:
+		j.report(7, a, "a trial brings paid credit", "gets %d for %+v", gained, *t)
 	}
 }
 

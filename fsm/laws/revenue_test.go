@@ -364,8 +364,12 @@ func (b *books) payFromNewGrant(e *format.Entry, l *lot) {
 		ofOther := value * forOtherDebt / max(1, paid)
 		b.rows.add(l.currency, sums.LineEarned, value-ofOther)
 		b.rows.add("", sums.LineEarned, forOtherDebt-paid)
-		b.rows.add(l.currency, sums.LineAdded, -ofOther)
-		b.rows.add("", sums.LineAdded, forOtherDebt)
+		line := sums.LineAdded
+		if e.More().WhollyOpening {
+			line = sums.LineOpeningBalances
+		}
+		b.rows.add(l.currency, line, -ofOther)
+		b.rows.add("", line, forOtherDebt)
 	}
 }
 

@@ -75,6 +75,7 @@ func (u *unit) addCredited(e *entryDraft, d *walletDraft, id []byte, terms *gran
 	plain := saturatingSub(d.plain(), terms.amount)
 	g := u.newGrant(e, d, id, terms)
 	u.fillGrant(e, g, plain, e.Amount-terms.used)
+	e.Extension.WhollyOpening = e.Extension.OpeningBalance && u.follows(grantsAreWhollyOpening)
 	d.sort()
 	return g
 }

@@ -14,7 +14,7 @@ func (u *unit) openPlan(r *request, a *allowanceDraft) {
 	switch {
 	case asked.PeriodEnd <= u.now():
 		r.takeBack(format.CodeGrantEnded, format.SideCredit)
-	case asked.PeriodEnd != a.window.end || a.window.n < 0:
+	case asked.PeriodEnd != a.window.end || a.window.n < 0 && !u.follows(trialsMoveIn):
 		r.takeBack(format.CodeConflictingTerms, format.SideCredit)
 	case len(u.openPeriod(a.period()).grants) > 0: // another name has taken over the allowance's record
 		r.takeBack(format.CodeAllowanceExists, format.SideCredit)
@@ -25,25 +25,36 @@ func (u *unit) openPlan(r *request, a *allowanceDraft) {
 		r.res.Asked, r.res.Available = asked.Left, t.ceilingRoom()
 	case a.amount > mv.rangeRoom():
 		r.takeBack(format.CodeOverflow, format.SideCredit)
+	case a.window.n < 0:
+		a.editor = u.state.callerOf(r.op)
+		u.bookTrial(a, asked.Left)
 	default:
 		a.editor = u.state.callerOf(r.op)
 		u.bookOpeningPeriod(a, a.amount-asked.Left)
 	}
 }
 
+// bookTrial grants what is left of a trial, which ends when the plan's first period begins. A trial
+// was not paid for, so its credit is free.
+func (u *unit) bookTrial(a *allowanceDraft, left int64) {
+	if left == 0 {
+		return
+	}
+	terms := a.termsOfPeriodGrant(left, optionalPrice{})
+	terms.free = true
+	u.addOpeningGrant(a, &terms)
+}
+
 // bookOpeningPeriod grants the present period, and takes the credit that was used of it.
 func (u *unit) bookOpeningPeriod(a *allowanceDraft, used int64) {
-	t, id := a.wallet.owner, a.periodID(0)
 	terms := a.termsOfPeriodGrant(a.amount, u.priceOfAllowance(a))
 	terms.used = used
-	granted := u.postToPeriod(a, id, a.amount)
-	granted.extend().OpeningBalance = true
-	g := u.addCredited(granted, a.wallet, id, &terms)
+	t, g := a.wallet.owner, u.addOpeningGrant(a, &terms)
 	if used == 0 {
 		return
 	}
 
-	debit := u.automatic(derivedID("used", id))
+	debit := u.automatic(derivedID("used", g.id))
 	debit.op.Terms = &format.Terms{OpeningBalance: true}
 	e := u.post(debit, format.EntryDebit, movement{from: u.levelsOf(t), to: u.creditsAccount(t.ledger), side: format.SideDebit}, used)
 	e.extend().OpeningBalance = true
@@ -52,7 +63,14 @@ func (u *unit) bookOpeningPeriod(a *allowanceDraft, used int64) {
 	e.addPart(g, used, false)
 }
 
-// opensPlan reports whether an entry is one of those that bookOpeningPeriod writes.
+func (u *unit) addOpeningGrant(a *allowanceDraft, terms *grantTerms) *grantDraft {
+	id := a.periodID(0)
+	granted := u.postToPeriod(a, id, terms.amount)
+	granted.extend().OpeningBalance = true
+	return u.addCredited(granted, a.wallet, id, terms)
+}
+
+// opensPlan reports whether an entry is one of those that follow the terms of such an allowance.
 func (e *entryDraft) opensPlan() bool {
 	return e.Op.Kind == 0 && e.Extension != nil && e.Extension.OpeningBalance
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	. "github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/internal/limits"
 )
 
 // calendar is a Schedule as records hold it. Its anchor is always set.
@@ -35,23 +36,14 @@ func (c *calendar) boundary(n int64, z *Zone) int64 {
 	case PeriodWeek:
 		local += n * 7 * secondsPerDay
 	case PeriodMonth:
-		local = addMonths(local, max(1, c.length)*n)
+		local = limits.AddMonths(local, max(1, c.length)*n)
 	case PeriodYear:
-		local = addMonths(local, 12*n)
+		local = limits.AddMonths(local, 12*n)
 	}
 	if at := z.InstantOf(local); at < never/int64(time.Second) {
 		return at * int64(time.Second)
 	}
 	return never
-}
-
-// addMonths returns the same day and time n months later, or the last day of a month that is too
-// short. Times are in Unix seconds.
-func addMonths(at, n int64) int64 {
-	t := time.Unix(at, 0).UTC()
-	first := time.Date(t.Year(), t.Month()+time.Month(n), 1, t.Hour(), t.Minute(), t.Second(), 0, time.UTC)
-	days := time.Date(first.Year(), first.Month()+1, 0, 0, 0, 0, 0, time.UTC).Day()
-	return first.Unix() + int64(min(t.Day(), days)-1)*secondsPerDay
 }
 
 // averageSeconds is the average length of each calendar period.

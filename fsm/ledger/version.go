@@ -216,6 +216,12 @@ const (
 // capturesBelongToTheirHold: see isOtherCapture.
 const capturesBelongToTheirHold rule = Version14
 
+// What version 14 decides differently about balances from another system.
+const (
+	trialsMoveIn           rule = Version14 // see bookTrial
+	grantsAreWhollyOpening rule = Version14 // see format.Extension.WhollyOpening
+)
+
 // follows reports whether a rule is in force.
 func (s *State) follows(r rule) bool { return s.meta.version >= uint32(r) }
 

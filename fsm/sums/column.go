@@ -159,6 +159,9 @@ func (r roles) appendPostings(list []posting, e *format.Entry, slot uint32, code
 	if g := x.Grant; !pays && g != nil && g.Free {
 		// A new free grant may have paid for earlier usage, or for money that has left the account.
 		list = appendFree(list, uncoded, Used, max(0, e.Amount-g.Left)-x.OtherDebt)
+		if x.WhollyOpening {
+			return appendFree(list, uncoded, OpeningBalances, -x.OtherDebt)
+		}
 		list = appendFree(list, uncoded, TransferredOut, x.OtherDebt)
 	}
 	return list

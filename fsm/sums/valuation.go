@@ -160,14 +160,19 @@ func (s *side) valueGrant(e *format.Entry) {
 }
 
 // nameOtherDebt names what a new grant has paid of debt that no charge made. That is not earned.
+// An opening balance gets the lines that it would have if that debt had been brought after it.
 func (s *side) nameOtherDebt(e *format.Entry) {
 	g, other := e.Extension.Grant, e.Extension.OtherDebt
 	spentValue := -worth(g.Left, g.Free, &g.Value)
 	if e.Kind != format.EntryGrantStarted { // which had its value before
 		spentValue += priceOf(e)
 	}
-	s.in("").lines[LineAdded] += other
-	s.in(g.Value.Currency).lines[LineAdded] -= share(spentValue, other, e.Amount-g.Left)
+	line := LineAdded
+	if e.Extension.WhollyOpening {
+		line = LineOpeningBalances
+	}
+	s.in("").lines[line] += other
+	s.in(g.Value.Currency).lines[line] -= share(spentValue, other, e.Amount-g.Left)
 }
 
 // changeGrant counts credit that a grant of the account gained.
@@ -242,7 +247,7 @@ func (s *side) namePayment(e *format.Entry, pays bool) {
 	case pays:
 		s.in("").lines[LineRevoked] = e.Amount
 	case x.Grant != nil:
-		s.in(x.Grant.Value.Currency).lines[lineOfPrice(e)] = priceOf(e)
+		s.in(x.Grant.Value.Currency).lines[lineOfPrice(e)] += priceOf(e)
 	default:
 		s.in("").lines[LineSold] = e.Amount
 	}

@@ -159,6 +159,9 @@ func grantChangeProto(e *fsm.StatementEntry, g *format.GrantChange) *ballastv1.G
 		p.Value.Forfeited = limitIf(g.Refunded, g.Forfeited)
 		if e.Kind == format.EntryAllowanceGranted { // an upgrade may cost 0
 			p.Value.Price = new(g.Price)
+			if e.More().WhollyOpening { // shops charge this price, and another system has charged it
+				p.Value.Price = new(int64(0))
+			}
 		}
 	}
 	return p

@@ -58,11 +58,15 @@ func findPayment(ctx context.Context, store Store, id []byte) (sequence uint64, 
 }
 
 // soldIn returns the entry that has the credit which an operation sold. If an allowance's terms
-// have made one grant and moved no other credit, that is the grant's entry. Otherwise it is the
-// operation's own entry. It returns 0 if this member lacks the entry.
+// have made one grant and moved no other credit, or have brought a period from another system, that
+// is the grant's entry. Otherwise it is the operation's own entry. It returns 0 if this member
+// lacks the entry.
 func soldIn(store Store, own *format.Entry) (uint64, error) {
 	effect := own.More().Effect
-	if own.Kind != format.EntryAllowanceSet || effect == nil || effect.Credit <= 0 {
+	if own.Kind != format.EntryAllowanceSet || effect == nil {
+		return own.Sequence, nil
+	}
+	if effect.Credit <= 0 && !own.More().Terms.OpeningBalance {
 		return own.Sequence, nil
 	}
 	next, err := store.Entry(own.Sequence + 1)
@@ -71,7 +75,7 @@ func soldIn(store Store, own *format.Entry) (uint64, error) {
 		return 0, nil
 	case err != nil:
 		return 0, err
-	case next.Kind != format.EntryAllowanceGranted || next.Amount != effect.Credit:
+	case next.Kind != format.EntryAllowanceGranted || next.Amount != effect.Credit && !next.More().OpeningBalance:
 		return own.Sequence, nil
 	}
 	return next.Sequence, nil

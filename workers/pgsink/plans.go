@@ -32,6 +32,12 @@ const setAllowance = `
 	ON CONFLICT (account, name) DO UPDATE SET (off, amount, every, starts, timezone, rollover, times, priority, free, last_sequence,
 		price, currency, only_codes, alerts) = (false, $2, $3, $4, $5, $6, excluded.times, $8, $9, $10, $11, $12, $14, $15)`
 
+// priceOpeningPeriod takes the price of a period that was paid in another system from its plan. The
+// period's entry names no money to charge.
+const priceOpeningPeriod = `
+	UPDATE %s.grants SET price = (SELECT price FROM %s.allowances WHERE account = $2 AND name = $3)
+	WHERE created_sequence = $1 AND price = 0`
+
 // setGrantExtras applies what an entry says about the terms that few grants have. Its statements
 // only add to what grantChanges writes, so the order of the two does not matter.
 func (b *batch) setGrantExtras(e *ballastv1.Entry) {
@@ -46,6 +52,8 @@ func (b *batch) setGrantExtras(e *ballastv1.Entry) {
 			bigint(e.GetSequence()), g.GetOnly(), orNull(g.GetAllowance()), instant(g.GetStartsAt()))
 	}
 	switch {
+	case e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_GRANTED && e.GetOpeningBalance():
+		b.queue(priceOpeningPeriod, bigint(e.GetSequence()), e.GetCreditAccount(), g.GetAllowance())
 	case e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_GRANT_STARTED:
 		setWaiting(g.GetFirstSequence(), 0, e.GetAmount())
 	case g.GetStartsAt() != 0:
