@@ -13,9 +13,11 @@ import pytest
 from conftest import Answer, Proxy, Seen, problem, until
 
 import ballast
-from ballast import AsyncBallast, Ballast, _session
+from ballast import AsyncBallast, Ballast, _session, _watchdog
+from ballast._direct import Direct
 from ballast._members import Members
 from ballast._request import Reply
+from ballast._timers import Timer
 from ballast.testing import Cluster
 
 PROBE = "/v1/clock"
@@ -51,6 +53,22 @@ def test_a_call_passes_several_silent_members_at_once(proxy: Proxy, other: Proxy
     with Ballast([proxy.url, proxy.url + "/second", other.url], timeout=240) as client:
         assert client.debit(alice, "1.00").available == 9
     assert (other.seen[0].path, other.count("/v1/debits"), proxy.count("/second/v1/debits")) == (PROBE, 1, 0)
+
+
+def test_the_wait_for_a_connection_counts_as_silence(
+    proxy: Proxy, other: Proxy, alice: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    delays: list[float] = []
+
+    def timer(delay: float, callback: Callable[[], object]) -> Timer:
+        delays.append(delay)
+        return Timer(delay, callback)
+
+    monkeypatch.setattr(Direct, "_connect", lambda _self, _address, patience: time.sleep(patience))
+    monkeypatch.setattr(_watchdog, "Timer", timer)
+    with Ballast([proxy.url, other.url], timeout=240) as client:
+        assert client.debit(alice, "1.00").available == 9
+    assert delays[0] <= 0
 
 
 def test_reads_that_are_cancelled_early_leave_a_silent_member(

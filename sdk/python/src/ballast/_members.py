@@ -154,7 +154,7 @@ class Members:
             request.delivery.begin_try()
         try:
             await self._exchange_inline(request, member, exchange)
-            if not exchange.is_sent:
+            if not exchange.is_sent and not exchange.error:
                 return None
             if exchange.error or not self._fallbacks.is_routine(member, exchange.response):
                 await enter_loop()
@@ -172,11 +172,14 @@ class Members:
             return
         connection: DirectConnection | None = None
         interrupt: BaseException | None = None
+        is_overdue = False
         try:
             patience = min(self._peers.patience(), request.try_timeout)
             if connection := self._direct.take(address_of(member), patience):
                 connection.send(exchange)
                 connection.wait(exchange, patience)
+            else:
+                is_overdue = time.monotonic() - exchange.begun >= patience
             if connection and exchange.is_ready:
                 self._peers.latencies.append(time.monotonic() - exchange.begun)
                 finished, connection = connection, None
@@ -185,14 +188,18 @@ class Members:
             interrupt = error
         finally:
             self._direct.turn.release()
-        if not connection and not interrupt:
+        if not connection and not interrupt and not is_overdue:
             return
         exchange.release = connection.close if connection else None
         try:
             await enter_loop(interrupt)
-            if connection and exchange.is_sent:
+            if is_overdue:  # the loop connects again, and the watchdog counts the time that has passed
+                self.start(member, request, exchange)
+            elif connection and exchange.is_sent:
                 connection.hand_over(exchange)
-                await self._watchdog(member).wait(exchange, resends=request.resends)
+            else:
+                return
+            await self._watchdog(member).wait(exchange, resends=request.resends)
         finally:
             exchange.end()
 

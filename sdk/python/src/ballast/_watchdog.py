@@ -12,8 +12,6 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Any, TypeVar
 
-import anyio
-
 from ._background import end_with_loop
 from ._http import Exchange
 from ._timers import Timer
@@ -132,8 +130,8 @@ async def find_substitute(member: str, peers: Peers) -> str | None:
         await asyncio.wait([own], timeout=peers.least_patience)
         if _serves(own):
             return None
-        with anyio.move_on_after(peers.patience()):
-            await ask(peers.urls)
+        with suppress(asyncio.TimeoutError):
+            await asyncio.wait_for(ask(peers.urls), peers.patience())
         if not any(map(_serves, probes)):
             await ask(peers.learned)
         await asyncio.wait([own], timeout=GRACE)
