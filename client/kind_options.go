@@ -50,6 +50,12 @@ func WithIgnoreHolds() OpOption { return withField("WithIgnoreHolds", "ignore_ho
 // WithResume makes SetTopUpPolicy also do what ResumeTopUpPolicy does.
 func WithResume() OpOption { return withField("WithResume", "resume", true) }
 
+// WithRetryCard makes SetTopUpPolicy or ResumeTopUpPolicy also do what RetryTopUpCard does.
+func WithRetryCard() OpOption { return withField("WithRetryCard", "retry_card", true) }
+
+// WithCollectDebt makes SetTopUpPolicy or ResumeTopUpPolicy also do what CollectDebt does.
+func WithCollectDebt() OpOption { return withField("WithCollectDebt", "collect_debt", true) }
+
 // WithDebtLimit states how far a charge or an overrun may take the available balance below 0, in
 // minor units. A charge leaves the cost beyond it uncharged. It is for CreateAccount and SetLimits,
 // and from cluster version 13 on for CreateLedger and SetLedgerLimits.

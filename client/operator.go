@@ -197,12 +197,20 @@ func (o *Operator) transferLeadership(ctx context.Context, request *ballastv1.Tr
 // cannot be undone. 0 chooses the newest version that every member supports. Raising it to the
 // current version is harmless.
 func (o *Operator) RaiseClusterVersion(ctx context.Context, version uint32) (before, after uint32, err error) {
-	var answer *ballastv1.RaiseClusterVersionResponse
+	answer, err := o.Raise(ctx, &ballastv1.RaiseClusterVersionRequest{Version: version})
+	return answer.GetBefore(), answer.GetVersion(), err
+}
+
+// Raise is RaiseClusterVersion with the whole request and answer. The request names the debt limits
+// to keep, and the answer lists the accounts that the operator should look at.
+func (o *Operator) Raise(
+	ctx context.Context, request *ballastv1.RaiseClusterVersionRequest,
+) (answer *ballastv1.RaiseClusterVersionResponse, err error) {
 	err = o.c.repeat(ctx, func(ctx context.Context, l *link) (err error) {
-		answer, err = l.operator.RaiseClusterVersion(ctx, &ballastv1.RaiseClusterVersionRequest{Version: version})
+		answer, err = l.operator.RaiseClusterVersion(ctx, request)
 		return err
 	})
-	return answer.GetBefore(), answer.GetVersion(), err
+	return answer, err
 }
 
 // Settings reads the replicated settings.

@@ -154,6 +154,8 @@ var (
 	ErrTopUpLeased = reason(ballastv1.ResultCode_RESULT_CODE_TOP_UP_LEASED)
 	// ErrTopUpOpen: the account cannot be closed while one of its top-ups is open.
 	ErrTopUpOpen = reason(ballastv1.ResultCode_RESULT_CODE_TOP_UP_OPEN)
+	// ErrFinalDecline: the policy to resume is not paused, and its card has had a final decline.
+	ErrFinalDecline = reason(ballastv1.ResultCode_RESULT_CODE_FINAL_DECLINE)
 	// ErrTopUpTooSmall: the policy needs more than three top-ups in a row, and states no limit.
 	ErrTopUpTooSmall = reason(ballastv1.ResultCode_RESULT_CODE_TOP_UP_TOO_SMALL)
 

@@ -54,7 +54,7 @@ func NewSetTopUpPolicy(account string, p TopUpPolicy, options ...OpOption) *ball
 	if p.SumCap != (Cap{}) {
 		k.SumCap = &ballastv1.VelocityCap{Window: int64(p.SumCap.Window), Limit: p.SumCap.Limit}
 	}
-	op := build(&ballastv1.Operation{Kind: &ballastv1.Operation_SetTopUpPolicy{SetTopUpPolicy: k}}, options)
+	op := buildPolicy(k, options)
 	if !k.GetMerge() {
 		k.BackOff = cmp.Or(k.GetBackOff(), int64(opinfo.DefaultBackOff))
 		k.KeyLifetime = cmp.Or(k.GetKeyLifetime(), int64(opinfo.DefaultKeyLifetime))
@@ -64,17 +64,28 @@ func NewSetTopUpPolicy(account string, p TopUpPolicy, options ...OpOption) *ball
 
 // NewRemoveTopUpPolicy makes an operation that removes an account's top-up policy.
 func NewRemoveTopUpPolicy(account string, options ...OpOption) *ballastv1.Operation {
-	return build(&ballastv1.Operation{Kind: &ballastv1.Operation_SetTopUpPolicy{
-		SetTopUpPolicy: &ballastv1.SetTopUpPolicy{Account: account, Off: true},
-	}}, options)
+	return buildPolicy(&ballastv1.SetTopUpPolicy{Account: account, Off: true}, options)
 }
 
 // NewResumeTopUpPolicy makes an operation that ends the pause and the back-off of an account's
 // top-up policy, and keeps its terms.
 func NewResumeTopUpPolicy(account string, options ...OpOption) *ballastv1.Operation {
-	return build(&ballastv1.Operation{Kind: &ballastv1.Operation_SetTopUpPolicy{
-		SetTopUpPolicy: &ballastv1.SetTopUpPolicy{Account: account, Resume: true},
-	}}, options)
+	return buildPolicy(&ballastv1.SetTopUpPolicy{Account: account, Resume: true}, options)
+}
+
+// NewRetryTopUpCard makes an operation that ends the final decline of the card in an account's
+// top-up policy, and keeps its terms.
+func NewRetryTopUpCard(account string, options ...OpOption) *ballastv1.Operation {
+	return buildPolicy(&ballastv1.SetTopUpPolicy{Account: account, RetryCard: new(true)}, options)
+}
+
+// NewCollectDebt makes an operation that lets an account's top-ups pay its present debt.
+func NewCollectDebt(account string, options ...OpOption) *ballastv1.Operation {
+	return buildPolicy(&ballastv1.SetTopUpPolicy{Account: account, CollectDebt: new(true)}, options)
+}
+
+func buildPolicy(k *ballastv1.SetTopUpPolicy, options []OpOption) *ballastv1.Operation {
+	return build(&ballastv1.Operation{Kind: &ballastv1.Operation_SetTopUpPolicy{SetTopUpPolicy: k}}, options)
 }
 
 // NewLeaseTopUp makes an operation that leases one top-up. LeaseTopUps finds due ones.
@@ -128,11 +139,24 @@ func (c *Client) RemoveTopUpPolicy(ctx context.Context, account string, options 
 	return c.do(ctx, NewRemoveTopUpPolicy(account, options...))
 }
 
-// ResumeTopUpPolicy lets an account be topped up again after a refund, a chargeback or a final
-// decline. It also ends a back-off. A policy that is off stays off. If there is nothing to resume,
-// the error is ErrUnknownTopUp.
+// ResumeTopUpPolicy lets an account be topped up again after a refund or a chargeback. It also ends
+// a back-off. A policy that is off stays off. If there is nothing to resume, the error is
+// ErrUnknownTopUp, or ErrFinalDecline if only a final decline remains. The result's Effect names
+// the obstacles that are left.
 func (c *Client) ResumeTopUpPolicy(ctx context.Context, account string, options ...OpOption) (*ballastv1.Result, error) {
 	return c.do(ctx, NewResumeTopUpPolicy(account, options...))
+}
+
+// RetryTopUpCard lets a card be tried again after a final decline. It also ends a back-off, but no
+// pause.
+func (c *Client) RetryTopUpCard(ctx context.Context, account string, options ...OpOption) (*ballastv1.Result, error) {
+	return c.do(ctx, NewRetryTopUpCard(account, options...))
+}
+
+// CollectDebt lets top-ups pay what an account owes now, even if that takes more than three of them.
+// It allows no later debt, and ends no pause or wait.
+func (c *Client) CollectDebt(ctx context.Context, account string, options ...OpOption) (*ballastv1.Result, error) {
+	return c.do(ctx, NewCollectDebt(account, options...))
 }
 
 // SettleTopUp records the result of the charge for a top-up. After a successful charge, the same

@@ -18,18 +18,19 @@ func validateTopUpPolicy(k *ballastv1.SetTopUpPolicy) error {
 	if err != nil {
 		return err
 	}
-	withoutTerms := &ballastv1.SetTopUpPolicy{Account: k.GetAccount(), Off: k.GetOff(), Resume: !k.GetOff(), Merge: k.Merge}
+	withoutTerms := &ballastv1.SetTopUpPolicy{Account: k.GetAccount(), Off: k.GetOff(), Resume: k.GetResume(), Merge: k.Merge}
+	withoutTerms.RetryCard, withoutTerms.CollectDebt = k.RetryCard, k.CollectDebt
 	withoutTerms.AsRead, withoutTerms.Replace = k.GetAsRead(), k.Replace // they are no terms
 	if k.GetCurrency() == "" {
 		withoutTerms.Currency = k.Currency
 	}
 	if k.GetOff() {
-		if k.GetMerge() || !proto.Equal(k, withoutTerms) {
+		if k.GetMerge() || opinfo.EndsObstacle(k) || !proto.Equal(k, withoutTerms) {
 			return invalidf("set_top_up_policy.off", "together with other fields, expected the account alone")
 		}
 		return nil
 	}
-	if proto.Equal(k, withoutTerms) {
+	if opinfo.EndsObstacle(k) && proto.Equal(k, withoutTerms) {
 		return nil
 	}
 	if source := k.GetSourceAccount(); source != "" {

@@ -71,6 +71,9 @@ func (c remote) Raise(ctx context.Context, release string) error {
 	if err == nil {
 		c.say(fmt.Sprintf("the cluster version is %d", result.After))
 	}
+	for _, line := range upgrade.RaiseNotes(result.Raise) {
+		c.say(line)
+	}
 	return err
 }
 

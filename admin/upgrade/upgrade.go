@@ -36,9 +36,8 @@ type Cluster interface {
 	// TransferLeadership hands leadership over to the named member, or to the most suitable one if
 	// name is empty.
 	TransferLeadership(ctx context.Context, name string) (string, error)
-	// RaiseClusterVersion raises the cluster version. 0 means the newest that every member's
-	// program supports.
-	RaiseClusterVersion(ctx context.Context, version uint32) (before, after uint32, err error)
+	// Raise raises the cluster version.
+	Raise(ctx context.Context, request *ballastv1.RaiseClusterVersionRequest) (*ballastv1.RaiseClusterVersionResponse, error)
 }
 
 // Options configure an upgrade.
@@ -64,6 +63,8 @@ type Options struct {
 type Result struct {
 	// Before and After are the old and new cluster version.
 	Before, After uint32
+	// Raise is the cluster's answer for RaiseNotes, or nil if no raise was asked for.
+	Raise *ballastv1.RaiseClusterVersionResponse
 }
 
 // askTimeout limits one round of requests to members that may not answer.
@@ -172,14 +173,14 @@ func (w *rollout) raise(ctx context.Context) (Result, error) {
 		return Result{}, err
 	}
 	if w.KeepClusterVersion || w.goesBack {
-		return Result{v.clusterVersion, v.clusterVersion}, nil
+		return Result{Before: v.clusterVersion, After: v.clusterVersion}, nil
 	}
 	for {
 		once, cancel := context.WithTimeout(ctx, 2*askTimeout)
-		before, after, err := w.cluster.RaiseClusterVersion(once, 0)
+		answer, err := w.cluster.Raise(once, &ballastv1.RaiseClusterVersionRequest{})
 		cancel()
 		if err == nil {
-			return Result{before, after}, nil
+			return Result{Before: answer.GetBefore(), After: answer.GetVersion(), Raise: answer}, nil
 		}
 		if final(err) {
 			return Result{}, fmt.Errorf("every member runs %s, but the cluster version could not be raised: %w", w.To, err)
@@ -200,7 +201,7 @@ func final(err error) bool {
 	case codes.PermissionDenied, codes.Unauthenticated, codes.InvalidArgument, codes.Unimplemented:
 		return true
 	}
-	return false
+	return status.Reason == ballastv1.Reason_REASON_DEBT_LIMITS_IN_DOUBT
 }
 
 // pause shows what the upgrade waits for, and waits a moment.

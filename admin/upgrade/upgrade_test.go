@@ -70,13 +70,14 @@ func (c *fakeCluster) TransferLeadership(context.Context, string) (string, error
 	return c.leader, nil
 }
 
-func (c *fakeCluster) RaiseClusterVersion(context.Context, uint32) (before, after uint32, err error) {
+func (c *fakeCluster) Raise(context.Context, *ballastv1.RaiseClusterVersionRequest) (*ballastv1.RaiseClusterVersionResponse, error) {
 	c.log = append(c.log, "raise")
 	if c.refuse != nil {
-		return 0, 0, c.refuse
+		return nil, c.refuse
 	}
-	before, c.version = c.version, 2
-	return before, c.version, nil
+	answer := &ballastv1.RaiseClusterVersionResponse{Before: c.version, Version: 2}
+	c.version = 2
+	return answer, nil
 }
 
 // obey does what is said: the member goes down for some looks and comes back with the new program.
@@ -115,7 +116,7 @@ func TestUpgrade(t *testing.T) {
 	c := newFake()
 	result, said, err := run(t, c, nil)
 	want := "install on node-3, install on node-2, install on node-4, transfer, install on node-1, raise"
-	if got := strings.Join(c.log, ", "); err != nil || got != want || result != (Result{1, 2}) {
+	if got := strings.Join(c.log, ", "); err != nil || got != want || result.Before != 1 || result.After != 2 {
 		t.Fatalf("%v, %v: %s; want %s", result, err, got, want)
 	}
 	if i := slices.IndexFunc(said, func(s string) bool { return strings.Contains(s, "10.0.0.3") && strings.Contains(s, "node-3") }); i < 0 {
@@ -208,7 +209,7 @@ func TestUpgradeGoesOn(t *testing.T) {
 	}
 	result, _, err := run(t, c, nil)
 	want := "install on node-3, install on node-2, install on node-4, transfer, install on node-1, raise"
-	if got := strings.Join(c.log, ", "); err != nil || got != want || result != (Result{1, 2}) {
+	if got := strings.Join(c.log, ", "); err != nil || got != want || result.Before != 1 || result.After != 2 {
 		t.Fatalf("%v, %v: %s; want %s", result, err, got, want)
 	}
 }
@@ -216,7 +217,7 @@ func TestUpgradeGoesOn(t *testing.T) {
 func TestKeepClusterVersion(t *testing.T) {
 	c := newFake()
 	result, _, err := run(t, c, func(o *Options) { o.KeepClusterVersion = true })
-	if err != nil || result != (Result{1, 1}) || slices.Contains(c.log, "raise") {
+	if err != nil || result != (Result{Before: 1, After: 1}) || slices.Contains(c.log, "raise") {
 		t.Fatalf("%v, %v after %v", result, err, c.log)
 	}
 }
@@ -239,5 +240,13 @@ func TestIs(t *testing.T) {
 		if got := is(version, "0.2.0"); got != want {
 			t.Errorf("%q is 0.2.0: %v", version, got)
 		}
+	}
+}
+
+func TestADebtLimitInDoubtEndsTheUpgradeAtOnce(t *testing.T) {
+	c := newFake()
+	c.refuse = &client.StatusError{Code: codes.FailedPrecondition, Reason: ballastv1.Reason_REASON_DEBT_LIMITS_IN_DOUBT}
+	if _, _, err := run(t, c, func(*Options) {}); !errors.Is(err, c.refuse) {
+		t.Error(err)
 	}
 }

@@ -40,7 +40,9 @@ type applier struct {
 	spared map[string]int64
 	// openAtEnd has the ids of the top-ups that were open at the old history's end.
 	openAtEnd map[string]bool
-	// deadCards has the ids of the top-ups whose final decline no dropped resume has followed.
+	// version is the cluster's.
+	version uint32
+	// deadCards has the ids of the top-ups whose final decline no dropped operation has ended.
 	deadCards map[string]bool
 	// lostPlans has, by account, the id of an earlier allowance's operation that is NotRebuilt.
 	lostPlans map[string]string
@@ -52,7 +54,12 @@ type applier struct {
 // items. processor may be nil; top-ups without a known outcome then need an operator. If Apply
 // fails, call Find and Apply again.
 func (l *Loss) Apply(ctx context.Context, processor topup.Processor) error {
-	a := &applier{Loss: l, processor: processor, replaced: map[string]bool{}, spared: map[string]int64{}, deadCards: lastingDeclines(l.Items)}
+	answer, err := l.client.Operation(ctx, client.NewID())
+	if err != nil {
+		return err
+	}
+	a := &applier{Loss: l, processor: processor, replaced: map[string]bool{}, spared: map[string]int64{}, version: answer.GetClusterVersion()}
+	a.deadCards = lastingDeclines(l.Items, max(a.version, l.Old.ClusterVersion))
 	now, _, err := l.client.Clock(ctx)
 	if err != nil {
 		return err
@@ -194,9 +201,7 @@ func (a *applier) refuseIfCreditIsLost(item *Item) {
 // refuseIfOutdated refuses an item that would undo a newer setting, such as a freeze.
 func (a *applier) refuseIfOutdated(item *Item) {
 	a.refuseIfOlderThan(item, a.live.settings[settingOf(item.Entry)])
-	if item.Entry.GetTopUpPolicy().GetResume() {
-		a.refuseIfOlderThan(item, a.live.finalDeclines[item.Entry.GetCreditAccount()])
-	}
+	a.refuseIfRevivesCard(item)
 }
 
 // refuseIfOlderThan refuses an item unless newest is nil, or repeats an earlier dropped entry.

@@ -16,7 +16,7 @@ func rebuildCharge(op *ballastv1.Operation, e *ballastv1.Entry) bool {
 	if !activity.BeginsCharge(e) && !voids {
 		return false
 	}
-	if e.GetHold() == nil && e.GetReference() == "" { // a debit for a hold always has a reference
+	if e.GetHold() == nil && e.GetChargedHold() == "" && e.GetReference() == "" { // a debit for a hold has one of these
 		hold = ""
 	}
 	op.Kind = &ballastv1.Operation_Charge{Charge: &ballastv1.Charge{Account: activity.AccountOf(e), Amount: activity.CostOf(e), Hold: hold}}

@@ -3,6 +3,7 @@ package dropped
 import (
 	"slices"
 
+	"github.com/ballastdb/ballast/internal/feature"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
 )
@@ -14,14 +15,31 @@ func isDecline(e *ballastv1.Entry) bool {
 	return e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_TOP_UP_DECLINED
 }
 
-// lastingDeclines returns the ids of the top-ups with a final decline that no resume has followed.
-func lastingDeclines(items []*Item) map[string]bool {
-	ids, resumed := map[string]bool{}, map[string]bool{}
+// revivesCard reports whether an entry ends a final decline under the rules of a cluster version.
+func revivesCard(e *ballastv1.Entry, version uint32) bool {
+	return e.GetTopUpPolicy().GetRetryCard() || e.GetTopUpPolicy().GetResume() && version < feature.FinalDeclinesStay
+}
+
+// refuseIfRevivesCard refuses an item that would end a final decline which it has not ended in the
+// old history.
+func (a *applier) refuseIfRevivesCard(item *Item) {
+	if !revivesCard(item.Entry, a.version) {
+		return
+	}
+	a.refuseIfOlderThan(item, a.live.finalDeclines[item.Entry.GetCreditAccount()])
+	if !revivesCard(item.Entry, a.Old.ClusterVersion) {
+		item.set(Refused, "at this cluster version it would also end a final decline: first run ballast cluster raise-version")
+	}
+}
+
+// lastingDeclines returns the ids of the top-ups with a final decline that nothing has ended.
+func lastingDeclines(items []*Item, version uint32) map[string]bool {
+	ids, revived := map[string]bool{}, map[string]bool{}
 	for _, item := range slices.Backward(items) {
 		switch e := item.Entry; {
-		case e.GetTopUpPolicy().GetResume() && item.Status != LeftOut:
-			resumed[e.GetCreditAccount()] = true
-		case e.GetTopUp().GetFinal() && !resumed[e.GetCreditAccount()]:
+		case revivesCard(e, version) && item.Status != LeftOut:
+			revived[e.GetCreditAccount()] = true
+		case e.GetTopUp().GetFinal() && !revived[e.GetCreditAccount()]:
 			ids[e.GetTopUp().GetId()] = true
 		}
 	}

@@ -3,6 +3,7 @@ package dropped
 import (
 	"cmp"
 
+	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
 )
@@ -137,8 +138,10 @@ func rebuildChange(op *ballastv1.Operation, e *ballastv1.Entry) bool {
 		}}
 	case ballastv1.EntryKind_ENTRY_KIND_TOP_UP_POLICY_SET:
 		policy := asSent(e.GetTopUpPolicy())
-		if policy.GetOff() && policy.GetResume() { // a policy that is off was resumed
-			policy = &ballastv1.SetTopUpPolicy{Account: account, Resume: true}
+		if policy.GetOff() && opinfo.EndsObstacle(policy) { // the policy was off already
+			policy = &ballastv1.SetTopUpPolicy{
+				Account: account, Resume: policy.GetResume(), RetryCard: policy.RetryCard, CollectDebt: policy.CollectDebt,
+			}
 		}
 		op.Kind = &ballastv1.Operation_SetTopUpPolicy{SetTopUpPolicy: policy}
 	}

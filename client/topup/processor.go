@@ -97,7 +97,7 @@ type Outcome struct {
 	// most 64 bytes of UTF-8 without control characters. Otherwise it is left out.
 	Reference string
 	// Final says that a declined card must not be tried again, for example because it was stolen.
-	// The account then gets no top-up until its card changes, or its policy is resumed.
+	// The account then gets no top-up until its card changes, or staff let it be tried again.
 	Final bool
 	// Reason says why a card was declined, such as "stolen_card". The same limits apply as to
 	// Reference.

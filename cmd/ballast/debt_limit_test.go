@@ -1,6 +1,7 @@
 package main
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/ballastdb/ballast/internal/feature"
@@ -61,4 +62,15 @@ func TestOneWrongChargeDoesNotEmptyACard(t *testing.T) {
 	s.says("debit ann 1.00", "insufficient funds")
 	s.says("topup list", "20.00")
 	s.says("charge bob 90000000000000000.00", "could use up the 64 bits", "Check the cost")
+}
+
+func TestASubaccountShowsTheDebtLimitThatBindsIt(t *testing.T) {
+	s := startAtVersion(t, feature.OldestServed)
+	s.do("account create team --parent ann", "account create key --parent team")
+	s.says("account get key -o json", "not debt_limit")
+	s.do("account set ann --debt-limit 5.25")
+	s.says("account get key -o json", `"debt_limit": "5.25"`, "not own_debt_limit")
+	if got := s.must("export", "accounts", "-"); strings.Count(got, "5.25") != 3 {
+		t.Errorf("the export lacks the limit of an account:\n%s", got)
+	}
 }

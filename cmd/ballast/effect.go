@@ -25,6 +25,7 @@ type effectView struct {
 	Paused         bool            `json:"paused,omitempty"`
 	RestsUntil     string          `json:"rests_until,omitempty"`
 	HeldBack       string          `json:"held_back,omitempty"`
+	Obstacles      []string        `json:"obstacles,omitempty"`
 	Warnings       []string        `json:"warnings,omitempty"`
 }
 
@@ -37,7 +38,7 @@ func viewEffect(effect *ballastv1.Effect, d denomination) (v effectView) {
 		return v
 	}
 	v.Changes, v.Unchanged = viewChanges(effect, d), effect.GetUnchanged()
-	v.Removed, v.Warnings = effect.GetRemoved(), effect.GetWarnings()
+	v.Removed, v.Obstacles, v.Warnings = effect.GetRemoved(), effect.GetObstacles(), effect.GetWarnings()
 	v.Paused, v.RestsUntil, v.HeldBack = effect.GetPaused(), timetext.Format(effect.GetRestsUntil()), effect.GetHeldBack()
 	v.OwedAgain, v.OwedAgainUnits = d.unlessZero(effect.GetOwedAgain())
 	v.NextGrantAt = timetext.Format(effect.GetNextGrantAt())

@@ -147,7 +147,7 @@ func newTopUpLeaseCommand(a *cli.App) *cobra.Command {
 const topUpSettleHelp = `Report what became of the charge for a top-up: succeeded credits the account, declined closes the
 top-up (the next one waits a while),
 unknown leaves it open. While the account's top-ups are stopped, a worker's decline without --reference counts as unknown until the
-top-up's charge_by. After a decline with --final, the card is not tried again until the policy has another card, or is resumed.
+top-up's charge_by. After a decline with --final, the card is not tried again until the policy has another card, or is set with --retry-card.
 
 Give --lease if you leased it. Without --lease this is an operator's decision: look the charge up at the processor first.`
 
@@ -326,7 +326,8 @@ type policyView struct {
 	LooksAt        string `json:"looks_at,omitempty"`
 	priceView
 
-	Read *readView `json:"read,omitempty"`
+	Obstacles []string  `json:"obstacles,omitempty"`
+	Read      *readView `json:"read,omitempty"`
 }
 
 func viewPolicy(r *ballastv1.GetTopUpPolicyResponse) *policyView {
@@ -338,7 +339,7 @@ func viewPolicy(r *ballastv1.GetTopUpPolicyResponse) *policyView {
 		OpenTopUp: r.GetOpenTopUp(), Made: r.GetMade(), DeclinedInARow: r.GetDeclines(),
 		RestsUntil: timetext.Format(r.GetRestsUntil()), LooksAt: timetext.Format(r.GetLooksAt()),
 		PausedAt: timetext.Format(r.GetPausedAt()), PausedBy: r.GetPausedBy(), FinalDecline: r.GetFinalDecline(),
-		DeclineReason: r.GetDeclineReason(), priceView: viewPrice(p.GetPrice(), p.GetCurrency(), d),
+		DeclineReason: r.GetDeclineReason(), Obstacles: r.GetObstacles(), priceView: viewPrice(p.GetPrice(), p.GetCurrency(), d),
 	}
 	show := func(units int64, text, digits *string) {
 		*text, *digits = d.format(units), strconv.FormatInt(units, 10)

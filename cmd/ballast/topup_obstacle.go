@@ -3,7 +3,9 @@ package main
 import (
 	"context"
 
+	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/internal/feature"
 	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
@@ -40,7 +42,7 @@ func obstacleInWords(r *ballastv1.GetTopUpPolicyResponse) string {
 // tellObstacle says so if an account's policy is paused or held back.
 func (n *notes) tellObstacle(ctx context.Context, account string) {
 	r := after(ctx, n, n.outcome.GetAfter().GetPolicy(), n.c.GetTopUpPolicy, account)
-	sayObstacle(n.say, r)
+	sayObstacles(ctx, n.c, n.say, r)
 	if isStopped(r) {
 		n.tellLeasedTopUp(ctx, account)
 	}
@@ -69,32 +71,39 @@ func (n *notes) tellLeasedTopUp(ctx context.Context, account string) {
 	}
 }
 
-func sayObstacle(say func(format string, args ...any), r *ballastv1.GetTopUpPolicyResponse) {
+// sayObstacles names everything that keeps an account's card from being charged, with its remedy.
+func sayObstacles(ctx context.Context, c *client.Client, say func(text string, args ...any), r *ballastv1.GetTopUpPolicyResponse) {
 	account := r.GetPolicy().GetAccount()
-	resume := "ballast topup policy " + cli.ShellWord(account) + " --resume"
-	switch words := obstacleInWords(r); {
+	command := "ballast topup policy " + cli.ShellWord(account)
+	switch {
 	case r.GetPaused() && !hasTerms(r.GetPolicy()):
-		say("Account %q has no top-up policy, but topping it up is %s. A later policy charges no card until you end the pause: %s",
-			account, activity.Plain.Pause(r), resume)
+		say("Account %q has no top-up policy, but topping it up is %s. A later policy charges no card until you end the pause: %s --resume",
+			account, activity.Plain.Pause(r), command)
 	case r.GetPaused():
-		say("The top-up policy of %q is %s. To end the pause: %s", account, activity.Plain.Pause(r), resume)
-	case r.GetFinalDecline():
-		say("The card of %q has had a final decline, and is not tried again. Set another card with --payment. To try this one again: %s",
-			account, resume)
-	case words != "":
-		say("Account %q is below its threshold, but gets no top-up %s.%s", account, words, obstacleRemedy(r, resume))
+		say("The top-up policy of %q is %s. To end the pause: %s --resume", account, activity.Plain.Pause(r), command)
+	}
+	if r.GetFinalDecline() {
+		retry := "To try this one again: " + command + " --retry-card"
+		if version, err := cli.VersionInForce(ctx, c); err == nil && version < feature.FinalDeclinesStay {
+			retry = "Until the cluster has version 14, --resume tries this one again."
+		}
+		say("The card of %q has had a final decline, and is not tried again. Set another card with --payment. %s", account, retry)
+	}
+	if words := obstacleInWords(r); words != "" {
+		say("Account %q is below its threshold, but gets no top-up %s.%s", account, words, obstacleRemedy(r, r.GetHeldBack(), command))
+	}
+	for _, obstacle := range activity.FurtherObstacles(r) {
+		say("Account %q gets no top-up %s.%s", account, obstacleWords[obstacle], obstacleRemedy(r, obstacle, command))
 	}
 }
 
 // obstacleRemedy says what staff can do about an obstacle whose words do not imply a remedy.
-func obstacleRemedy(r *ballastv1.GetTopUpPolicyResponse, resume string) string {
-	switch obstacle := r.GetHeldBack(); {
+func obstacleRemedy(r *ballastv1.GetTopUpPolicyResponse, obstacle ballastv1.TopUpObstacle, command string) string {
+	switch {
 	case obstacle == ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_DEBT:
-		return " If a charge was wrong, refund it. Otherwise have the customer pay, or let her card pay the debt: ballast account set " +
-			cli.ShellWord(r.GetPolicy().GetAccount()) + " --debt-limit AMOUNT. Costs beyond that limit are written off. " +
-			"Her next attempt to spend then opens a top-up."
+		return " If a charge was wrong, refund it. Otherwise have the customer pay, or let her card pay the debt: " + command + " --collect-debt"
 	case obstacle == ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_BACK_OFF && activity.WaitsAfterCardTests(r):
-		return " Another card does not end this wait. If you trust this customer, run: " + resume
+		return " Another card does not end this wait. If you trust this customer, run: " + command + " --resume"
 	}
 	return ""
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/internal/feature"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -46,9 +47,55 @@ func TestTheWaitAfterFiveCardsHasItsCause(t *testing.T) {
 }
 
 func TestALargeDebtHasItsRemedies(t *testing.T) {
-	s := startAtVersion(t, feature.OldestServed)
+	s := startAtVersion(t, fsm.SupportedVersion)
 	s.do("charge ann 900.00", "topup policy ann --below 10.00 --charge 50.00")
-	s.says("topup policy ann", "refund it", "ballast account set ann --debt-limit AMOUNT")
-	s.do("account set ann --debt-limit 1000.00")
+	s.says("topup policy ann", "refund it", "ballast topup policy ann --collect-debt")
+	s.says("topup policy ann --collect-debt", "applied", "not gets no top-up")
 	s.says("debit ann 1.00", "a top-up is under way")
+	s.says("charge ann 5000.00 -o json", `"uncharged": "0.00"`)
+	s.do("topup settle " + openTopUpOf(t, s, "ann") + " succeeded")
+	s.says("topup policy ann -o json", `"held_back": "debt"`)
+	s.says("account activity ann", "top-ups may pay the debt")
+}
+
+// chargeBackStolenCard leaves ann with a pause and a final decline.
+func chargeBackStolenCard(t *testing.T, version uint32) *session {
+	s := startAtVersion(t, version)
+	s.do("topup policy ann --below 10.00 --charge 50.00 --payment stolen")
+	first := openTopUpOf(t, s, "ann")
+	s.do("topup settle "+first+" succeeded", "debit ann 45.00")
+	s.do("topup settle " + openTopUpOf(t, s, "ann") + " declined --final --reason stolen_card")
+	s.says("chargeback "+first, "is paused", "final decline")
+	return s
+}
+
+func TestResumingAfterAChargebackLeavesAStolenCardAlone(t *testing.T) {
+	s := chargeBackStolenCard(t, fsm.SupportedVersion)
+	s.do("account suspend ann")
+	s.says("topup policy ann", "--resume", "ballast topup policy ann --retry-card", "while it is frozen or suspended")
+	s.says("topup policy ann --resume --dry-run", "would apply", "final decline", "while it is frozen", "not is paused")
+	s.says("topup policy ann --resume -o json", `"final_decline"`, `"frozen"`, `not "paused"`)
+	s.do("account unfreeze ann")
+	s.says("topup policy ann --resume", "final decline", "--retry-card", "nothing was done")
+	s.says("topup policy ann --below 20.00 --resume", "--retry-card", "nothing was done")
+	s.says("topup policy ann", "stolen_card")
+	if id := openTopUpOf(t, s, "ann"); id != "" {
+		t.Fatalf("the top-up %s is open on the stolen card", id)
+	}
+	s.says("topup policy ann --retry-card", "applied", "not final decline")
+	if openTopUpOf(t, s, "ann") == "" {
+		t.Error("the advice opens no top-up")
+	}
+}
+
+func TestRetryingACardEndsNoPause(t *testing.T) {
+	s := chargeBackStolenCard(t, fsm.SupportedVersion)
+	s.says("topup policy ann --retry-card", "applied", "is paused", "not final decline")
+	s.says("topup list", "not open ")
+}
+
+func TestBeforeTheRaiseTheAdviceSaysThatResumingTriesTheCard(t *testing.T) {
+	s := chargeBackStolenCard(t, feature.OldestServed)
+	s.says("topup policy ann", "--resume tries this one again", "not --retry-card")
+	s.says("topup policy ann --retry-card", "needs cluster version 14")
 }

@@ -34,7 +34,8 @@ type policyFlags struct {
 	below, charge, upTo, roundTo, count, sum string
 	policy                                   client.TopUpPolicy
 	expires                                  time.Duration
-	ignoreHolds, off, resume, replace        bool
+	ignoreHolds, off, replace                bool
+	resume, retryCard, collectDebt           bool
 	paid                                     priceFlags
 	// kept is set by operation: see keptOfWhole.
 	kept []string
@@ -58,7 +59,9 @@ func (f *policyFlags) addFlags(flags *pflag.FlagSet) {
 	cli.MarkLong(flags, "count", "sum", "expires")
 	flags.BoolVar(&f.ignoreHolds, "ignore-holds", false, ignoreHoldsHelp)
 	flags.BoolVar(&f.replace, "replace", false, "remove the terms that you do not give, except the price, or start a rule again that is off")
-	flags.BoolVar(&f.resume, "resume", false, "end a pause, a back-off or a final decline")
+	flags.BoolVar(&f.resume, "resume", false, "end a pause or a back-off")
+	flags.BoolVar(&f.retryCard, "retry-card", false, "try the card again after a final decline")
+	flags.BoolVar(&f.collectDebt, "collect-debt", false, "let top-ups pay the present debt, however large")
 	flags.BoolVar(&f.off, "off", false, "remove the rule; a running lease may finish")
 }
 
@@ -69,6 +72,9 @@ func (f *policyFlags) given(flags *pflag.FlagSet) bool {
 		"replace", "price", "currency",
 	}, flags.Changed)
 }
+
+// endsObstacle reports whether the user wants to end something that holds top-ups back.
+func (f *policyFlags) endsObstacle() bool { return f.resume || f.retryCard || f.collectDebt }
 
 // presentPolicy returns the account's policy, which may be off, or nil. For a retry that is the one
 // in its first entry.
@@ -140,11 +146,17 @@ func keptOfWhole(flags *pflag.FlagSet, p *ballastv1.SetTopUpPolicy) (kept []stri
 func (f *policyFlags) operation(
 	ctx context.Context, c *client.Client, flags *pflag.FlagSet, account string, d denomination, first *ballastv1.Entry,
 ) (*ballastv1.Operation, error) {
+	retry, collect := optionIf(f.retryCard, client.WithRetryCard()), optionIf(f.collectDebt, client.WithCollectDebt())
 	switch {
 	case f.off:
 		return client.NewRemoveTopUpPolicy(account), nil
-	case !f.given(flags):
-		return client.NewResumeTopUpPolicy(account), nil
+	case f.given(flags):
+	case f.resume:
+		return client.NewResumeTopUpPolicy(account, retry, collect), nil
+	case f.retryCard:
+		return client.NewRetryTopUpCard(account, collect), nil
+	default:
+		return client.NewCollectDebt(account), nil
 	}
 	present, err := presentPolicy(ctx, c, account, first)
 	if err != nil {
@@ -167,7 +179,7 @@ func (f *policyFlags) operation(
 	}
 	op := client.NewSetTopUpPolicy(account, p,
 		client.WithGrantLifetime(f.expires), optionIf(f.ignoreHolds, client.WithIgnoreHolds()), optionIf(f.resume, client.WithResume()),
-		optionIf(f.replace, client.WithReplace()))
+		retry, collect, optionIf(f.replace, client.WithReplace()))
 	return op, f.addPrice(flags, op, present.GetCurrency(), d)
 }
 
@@ -291,7 +303,7 @@ func newTopUpPolicyCommand(a *cli.App) *cobra.Command {
 		Args: cli.Args("ACCOUNT"),
 	}
 	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
-		set := policy.given(cmd.Flags()) || policy.resume
+		set := policy.given(cmd.Flags()) || policy.endsObstacle()
 		switch {
 		case set && policy.off:
 			return cli.Usagef("--off cannot be used with other flags of the policy")
@@ -326,7 +338,7 @@ func newTopUpPolicyCommand(a *cli.App) *cobra.Command {
 	flags.addFlags(cmd.Flags())
 	read.addFlags(cmd.Flags())
 	cli.MarkRare(cmd.Flags(), "docs/concepts/topups.md", "back-off", "key-lifetime", "round-to", "source", "expires", "ignore-holds",
-		"replace")
+		"replace", "retry-card", "collect-debt")
 	cli.MarkRare(cmd.Flags(), "docs/reference/cli.md", "code", "event-time", "stale")
 	return cmd
 }
@@ -359,7 +371,7 @@ func showPolicy(ctx context.Context, a *cli.App, c *client.Client, account strin
 		return err
 	}
 	if a.Format == render.Table {
-		sayObstacle(a.Note, p)
+		sayObstacles(ctx, c, a.Note, p)
 	}
 	read.printAge(a)
 	return nil

@@ -90,6 +90,8 @@ type feedPolicy struct {
 	IgnoreHolds    bool   `json:"ignore_holds,omitempty"`
 	ExpiresIn      string `json:"expires_in,omitempty"`
 	Resume         bool   `json:"resume,omitempty"`
+	RetryCard      bool   `json:"retry_card,omitempty"`
+	CollectDebt    bool   `json:"collect_debt,omitempty"`
 
 	CountCap    *feedCount `json:"count_cap,omitempty"`
 	SumCap      *feedCap   `json:"sum_cap,omitempty"`
@@ -224,6 +226,7 @@ func viewFeedCap(c *ballastv1.VelocityCap, d denomination) feedCap {
 func viewFeedPolicy(p *ballastv1.SetTopUpPolicy, d denomination) *feedPolicy {
 	v := &feedPolicy{
 		Off: p.GetOff(), Source: p.GetSourceAccount(), Payment: p.GetPaymentReference(), IgnoreHolds: p.GetIgnoreHolds(), Resume: p.GetResume(),
+		RetryCard: p.GetRetryCard(), CollectDebt: p.GetCollectDebt(),
 	}
 	if p.GetExpiresIn() != 0 {
 		v.ExpiresIn = time.Duration(p.GetExpiresIn()).String()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -155,13 +156,34 @@ func (t *topUps) Pause() string {
 	return activity.Style{Time: func(at int64) string { return t.calendar.text(at, minuteLayout) }}.Pause(t.GetTopUpPolicyResponse)
 }
 
-// ResumeCommand returns the command that ends a pause, a wait or a final decline.
-func (t *topUps) ResumeCommand() string {
-	return "ballast topup policy " + activity.ShellWord(t.GetPolicy().GetAccount()) + " --resume"
+// Command returns the command that ends an obstacle with a flag, such as --resume.
+func (t *topUps) Command(flag string) string {
+	return "ballast topup policy " + activity.ShellWord(t.GetPolicy().GetAccount()) + " " + flag
 }
 
-// NextTry says when the next top-up opens, or what it waits for.
+// NextTry says when the next top-up opens, or all that it waits for.
 func (t *topUps) NextTry() string {
+	conditions := []string{t.firstCondition()}
+	if t.GetPaused() && t.GetFinalDecline() {
+		conditions = append(conditions, withAnotherCard)
+	}
+	for _, obstacle := range activity.FurtherObstacles(t.GetTopUpPolicyResponse) {
+		conditions = append(conditions, t.endOf(obstacle))
+	}
+	return strings.Join(conditions, ", and ")
+}
+
+const withAnotherCard = "when the customer gives another card"
+
+// endOf completes "Next try:" for an obstacle.
+func (t *topUps) endOf(obstacle ballastv1.TopUpObstacle) string {
+	if obstacle == ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_FROZEN && t.Payer.GetSuspended() {
+		return "when the suspension ends"
+	}
+	return nextTries[obstacle]
+}
+
+func (t *topUps) firstCondition() string {
 	at := max(t.GetRestsUntil(), t.GetLooksAt())
 	when := t.calendar.text(at, minuteLayout) + ", in " + t.calendar.Left(at)
 	switch obstacle := t.GetHeldBack(); {
@@ -172,17 +194,15 @@ func (t *topUps) NextTry() string {
 	case t.GetFinalDecline() && t.GetPolicy().GetOff():
 		return "when the top-ups are switched on with another card"
 	case t.GetFinalDecline():
-		return "when the customer gives another card"
+		return withAnotherCard
 	case t.GetPolicy().GetOff():
 		return "when the top-ups are switched on"
-	case obstacle == ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_FROZEN && t.Payer.GetSuspended():
-		return "when the suspension ends"
 	case obstacle == ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_BACK_OFF:
 		return when
 	case t.calendar.Past(at):
-		return nextTries[obstacle]
+		return t.endOf(obstacle)
 	default:
-		return nextTries[obstacle] + ", but not before " + when
+		return t.endOf(obstacle) + ", but not before " + when
 	}
 }
 
@@ -194,7 +214,8 @@ func (t *topUps) AtLimit() bool {
 
 // OwesTooMuch reports whether the debt holds a top-up back.
 func (t *topUps) OwesTooMuch() bool {
-	return t.GetHeldBack() == ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_DEBT
+	const debt = ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_DEBT
+	return t.GetHeldBack() == debt || slices.Contains(activity.FurtherObstacles(t.GetTopUpPolicyResponse), debt)
 }
 
 // CardTests returns why the account waits although its card has had no decline, or "".
@@ -215,7 +236,7 @@ func (t *topUps) Resume() string {
 	if t.GetDeclines() == 0 && t.CardTests() == "" || !waits || capped {
 		return ""
 	}
-	return t.ResumeCommand()
+	return t.Command("--resume")
 }
 
 // DeclineLink returns the address of the last decline's row.

@@ -183,3 +183,15 @@ func TestThePageShowsAPriceAndAHeldBackTopUp(t *testing.T) {
 	s.do(client.NewSettleTopUp(s.openTopUp("ann"), client.Settlement{Outcome: ballastv1.TopUpOutcome_TOP_UP_OUTCOME_SUCCEEDED}))
 	s.read("?q=ann", "Top-up held back", "waits for the limit on the number of top-ups until")
 }
+
+func TestThePageNamesEveryObstacle(t *testing.T) {
+	s := open(t)
+	s.customer("ann")
+	s.do(client.NewCredit("ann", 100, client.ID("pay")), client.NewSetTopUpPolicy("ann", cardPolicy))
+	s.do(client.NewSettleTopUp(s.openTopUp("ann"), client.Settlement{Outcome: declined.Outcome, Final: true}))
+	s.do(client.NewChargeback(client.Dispute{Payment: "pay"}), client.NewCharge("ann", 9000_00))
+	s.read("?q=ann", "ann --resume", "ann --retry-card", "ann --collect-debt",
+		"when the policy is resumed, and when the customer gives another card, and when three top-ups would pay the debt")
+	s.do(client.NewResumeTopUpPolicy("ann", client.WithCollectDebt()))
+	s.read("?q=ann", "Next try: when the customer gives another card.", "ann --retry-card", "!ann --resume", "!ann --collect-debt")
+}

@@ -16,6 +16,7 @@ import (
 	"github.com/ballastdb/ballast/internal/limits"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/quantity"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
 // reader reads JSON into messages. It keeps amounts back until their ledger, and so their scale, is
@@ -128,13 +129,14 @@ func isGiven(given []rawProperty, name string) bool {
 }
 
 // setsTerms reports whether the message has terms to complete. It has none if it removes a setting,
-// merges, or only resumes a policy.
+// merges, or only ends an obstacle of top-ups.
 func (t target) setsTerms(given []rawProperty) bool {
 	has := func(name protoreflect.Name) bool {
 		fd := t.message.Descriptor().Fields().ByName(name)
 		return fd != nil && t.message.Has(fd)
 	}
-	return !has("off") && !merges(t.message) && (!has("resume") || isGiven(given, "threshold")) // amounts are set later
+	policy, _ := t.message.Interface().(*ballastv1.SetTopUpPolicy)
+	return !has("off") && !merges(t.message) && (!opinfo.EndsObstacle(policy) || isGiven(given, "threshold")) // amounts are set later
 }
 
 // target is a message and the fields that callers may set in it.

@@ -39,3 +39,18 @@ func (e *Entry) BeginsCharge() bool { return e.Fingerprint.Kind == KindCharge &&
 
 // ChargesHold reports whether the entry begins a charge that has named a hold.
 func (e *Entry) ChargesHold() bool { return e.BeginsCharge() && (e.Hold != nil || e.More().ForHold) }
+
+// HasJobAsReference reports whether an entry's reference is the id of its job's hold, which no
+// caller gave as a reference. Before cluster version 14, the debit of a charge whose hold was not
+// open got it by default, and so did the late steps of older libraries.
+func (e *Entry) HasJobAsReference() bool {
+	x, id, reference := e.More(), string(e.OperationID), string(e.Reference)
+	switch {
+	case e.Kind != EntryDebit || !x.Overrun || reference == "" || x.ChargedHold != "":
+		return false
+	case e.BeginsCharge():
+		return x.ForHold && id == opid.OfHoldsCharge(reference, e.Amount+x.Uncharged)
+	}
+	_, step := opid.CutStep(id)
+	return step != "" && id == opid.OfCharge(reference, step)
+}

@@ -42,6 +42,9 @@ type PolicyStatus struct {
 	RestsUntil int64
 	// HeldBack has the numbers of ballast.v1.TopUpObstacle.
 	HeldBack uint8
+	// Obstacles has a bit for each obstacle that waiting does not end, at the place of its number. It
+	// needs cluster version 14.
+	Obstacles uint32
 }
 
 // maxRemoved is more than the terms of an allowance, a policy or a list of caps.
@@ -86,7 +89,9 @@ func (v *Effect) code(c *coder) {
 	hasExpired, hasUnstarted := v.Expired != 0, v.Unstarted != 0
 	hasRemoved := len(v.Removed) > 0
 	rests, isHeldBack := v.Policy.RestsUntil != 0, v.Policy.HeldBack != 0
-	c.flags(&v.Unchanged, &hasOwedAgain, &hasNextGrant, &hasExpired, &hasUnstarted, &hasRemoved, &v.Policy.Paused, &rests, &isHeldBack)
+	hasObstacles := v.Policy.Obstacles != 0
+	c.flags(&v.Unchanged, &hasOwedAgain, &hasNextGrant, &hasExpired, &hasUnstarted, &hasRemoved, &v.Policy.Paused, &rests, &isHeldBack,
+		&hasObstacles)
 	c.ints(&v.Credit)
 	c.optionalInt(hasOwedAgain, &v.OwedAgain)
 	c.optionalInt(hasNextGrant, &v.NextGrant)
@@ -108,5 +113,9 @@ func (v *Effect) code(c *coder) {
 	if isHeldBack {
 		codeUint(c, &v.Policy.HeldBack)
 		c.require(v.Policy.HeldBack != 0)
+	}
+	if hasObstacles {
+		codeUint(c, &v.Policy.Obstacles)
+		c.require(v.Policy.Obstacles != 0)
 	}
 }

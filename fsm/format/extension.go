@@ -27,8 +27,10 @@ type Extension struct {
 	Excess  int64
 	// Uncharged is the part of a charge's cost that was not booked. Only its first entry has it.
 	Uncharged int64
-	// ForHold marks the debit of a charge whose hold was not open.
-	ForHold bool
+	// ForHold marks the debit of a charge whose hold was not open. From cluster version 14 on,
+	// ChargedHold is the id of that hold.
+	ForHold     bool
+	ChargedHold string
 	// OpeningBalance marks a credit, debit or new grant that books a balance from another system,
 	// and the reversal of such an entry.
 	OpeningBalance bool
@@ -215,10 +217,11 @@ func (x *Extension) code(c *coder) {
 	hasCountedCode, hasExtra, hasRefusing := x.CountedCode != 0, hasAlert && x.Alert.Extra != 0, x.Refusing != nil
 	hasEffect := x.Effect != nil
 	hasUncharged := x.Uncharged != 0
+	hasChargedHold := x.ChargedHold != ""
 	c.flags(&hasParts, &hasLevels, &hasDue, &hasGrant, &hasOverdraft, &hasCounted, &x.Overrun, &hasExcess, &hasTerms, &hasAlert,
 		&hasDebtEnd, &hasOtherDebt, &hasLater, &hasChargeback, &x.OfPayout, &hasDisputed, &hasRestricted, &hasAllowanceAlert,
 		&hasCountedCode, &hasExtra, &hasRefusing, &hasEffect, &x.OpeningBalance, &hasUncharged, &x.ForHold,
-		&x.PausesTopUps, &x.WhollyOpening)
+		&x.PausesTopUps, &x.WhollyOpening, &hasChargedHold)
 	if hasParts {
 		length(c, &x.Parts, MaxParts)
 		for i := range x.Parts {
@@ -278,6 +281,10 @@ func (x *Extension) code(c *coder) {
 		x.Effect.code(c)
 	}
 	c.optionalInt(hasUncharged, &x.Uncharged)
+	if hasChargedHold {
+		c.text(&x.ChargedHold)
+		c.require(x.ChargedHold != "")
+	}
 	// A flag that announces an empty field would give the same value a second encoding.
 	c.require(hasParts == (len(x.Parts) > 0) && hasLevels == (len(x.Levels) > 0) && hasCounted == (x.CountedBy != 0))
 }

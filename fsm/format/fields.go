@@ -34,7 +34,7 @@ const (
 	fieldAllowance
 	fieldParent
 	fieldCalendarCaps
-	fieldResume
+	fieldResume // with RetryCard and CollectDebt
 	fieldNoGrants
 	fieldPrice // with HasPrice
 	fieldCurrency
@@ -116,7 +116,7 @@ func (t *Terms) fields() fieldSet {
 		fieldAllowance.only(t.Allowance != nil) |
 		fieldParent.only(len(t.Parent) > 0) |
 		fieldCalendarCaps.only(len(t.Caps) > 0) |
-		fieldResume.only(t.Resume) |
+		fieldResume.only(t.EndsObstacle()) |
 		fieldNoGrants.only(t.NoGrants) |
 		fieldPrice.only(t.HasPrice || t.Price != 0) |
 		fieldCurrency.only(t.Currency != "") |
@@ -141,6 +141,10 @@ func (t *Terms) fields() fieldSet {
 // as ballast.v1 calls it, that needs this version.
 func (op *Operation) Since() (version uint32, field string) {
 	switch t := op.GetTerms(); {
+	case t.RetryCard:
+		return Version14, "retry_card"
+	case t.CollectDebt:
+		return Version14, "collect_debt"
 	case op.Kind == KindSetLedgerLimits:
 		return Version13, "kind"
 	case t.NoDebtLimit:

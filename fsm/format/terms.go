@@ -101,7 +101,16 @@ type Terms struct {
 	// (KindSettleTopUp).
 	Final  bool
 	Reason string
+
+	// The fields below need cluster version 14.
+
+	// RetryCard ends the final decline of a policy's card, and CollectDebt lets top-ups pay the
+	// account's present debt. As with Resume, the terms may be left out (KindSetTopUp).
+	RetryCard, CollectDebt bool
 }
+
+// EndsObstacle reports whether the terms ask to end something that holds top-ups back.
+func (t *Terms) EndsObstacle() bool { return t.Resume || t.RetryCard || t.CollectDebt }
 
 var noTerms Terms
 
@@ -126,7 +135,7 @@ func (t *Terms) code(c *coder) {
 	c.flags(&t.Overrun, &t.SpendGrants, &t.InParts, &t.IgnoreHolds, &t.Free, &t.HasDebtLimit, &hasGrant, &hasAllowance, &hasParent, &hasCaps,
 		&t.Resume, &t.NoGrants, &t.HasPrice, &hasCurrency, &hasPayment, &t.HasOnly, &hasStart, &hasWarning, &hasAlerts, &hasPeriod,
 		&t.HasRefund, &t.OpeningBalance, &hasKeep, &t.KeepOff, &hasLabels, &hasRemovedLabels, &t.Suspended,
-		&t.NoDebtLimit, &t.ZeroDebtLimit, &t.Final, &hasReason)
+		&t.NoDebtLimit, &t.ZeroDebtLimit, &t.Final, &hasReason, &t.RetryCard, &t.CollectDebt)
 	if t.HasDebtLimit {
 		c.ints(&t.DebtLimit)
 	}

@@ -117,11 +117,11 @@ func validateTopUpPolicy(op *Operation) *FieldError {
 	switch {
 	case !isAccount(op.Credit):
 		return errAccount
-	case f.Off && (op.SetsPolicy() || op.GetTerms().Resume):
+	case f.Off && (op.SetsPolicy() || op.GetTerms().EndsObstacle()):
 		return errForeign
 	case len(f.ID) > 0, f.Outcome != 0, f.Lease != 0:
 		return errForeign
-	case f.Off, op.GetTerms().Resume && !op.SetsPolicy():
+	case f.Off, op.GetTerms().EndsObstacle() && !op.SetsPolicy():
 		return nil
 	case len(op.Debit) > 0 && (!isAccount(op.Debit) || bytes.Equal(op.Debit, op.Credit)):
 		return errSource

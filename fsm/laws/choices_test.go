@@ -468,7 +468,11 @@ func (g *generator) policy(a *action) bool {
 	}
 	policy, _, _ := g.pair.first.state.TopUpPolicy(a.Credit)
 	a.Terms.Resume = policy.Paused && g.oneIn(2) || policy.On && g.isNewest() && g.oneIn(8)
-	if a.Terms.Resume && g.oneIn(2) {
+	if g.follows(format.Version14) {
+		a.Terms.RetryCard = policy.FinalDecline && g.oneIn(2) || g.oneIn(20)
+		a.Terms.CollectDebt = policy.HeldBack == ledger.ObstacleDebt && g.oneIn(2) || g.oneIn(20)
+	}
+	if a.Terms.EndsObstacle() && g.oneIn(2) {
 		a.TopUp = &format.TopUpFields{}
 		return true
 	}

@@ -20,11 +20,13 @@ const (
 
 // cardHistory is what has become of an account's top-ups, whatever its terms were.
 type cardHistory struct {
-	// dead has the cards with a final decline that no resume has ended, oldest first.
+	// dead has the cards with a final decline that staff have not ended, oldest first.
 	dead []string
 	// declinedAt has the log times of the declines, on any card.
 	declinedAt []int64
 	payments   []cardPayment
+	// forgotten is how many payments the policy was allowed to forget, before cluster version 14.
+	forgotten int
 	// countedFrom is the first of the payments that the count and the sum must know.
 	countedFrom [format.MaxCaps]int
 }
@@ -43,6 +45,22 @@ func (c *card) rememberDecline(e *format.Entry) {
 	}
 	if c.attempt.payment != c.terms.Payment {
 		c.waitForCardTests()
+	}
+}
+
+func (h *cardHistory) rememberPayment(e *format.Entry, version uint32) {
+	h.payments = append(h.payments, cardPayment{e.Time, e.TopUp.Amount})
+	if version < format.Version14 {
+		h.forgotten = max(0, len(h.payments)-paymentsRemembered)
+	}
+}
+
+// limitOldPolicy gives the default count to a policy without a limit, as cluster version 14 does.
+func (c *card) limitOldPolicy() {
+	if p := c.policy; p.On && limitsOf(&p) == [format.MaxCaps]format.Cap{} {
+		p.CountCap = format.Cap{Window: int64(24 * time.Hour), Limit: 10}
+		c.followLimits(&p)
+		c.policy, c.terms = p, p
 	}
 }
 
@@ -66,7 +84,7 @@ func limitsOf(p *policy) [format.MaxCaps]format.Cap {
 func (c *card) followLimits(p *policy) {
 	for i, limit := range limitsOf(p) {
 		if limit.Window != limitsOf(&c.terms)[i].Window {
-			c.history.countedFrom[i] = max(0, len(c.history.payments)-paymentsRemembered)
+			c.history.countedFrom[i] = c.history.forgotten
 		}
 	}
 }

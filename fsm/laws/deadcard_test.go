@@ -65,7 +65,38 @@ func TestADeadCardIsTriedOnce(t *testing.T) {
 	c.send(cardPolicy(time.Hour, "card-1"))
 	c.wantObstacle(t, "resuming another card", ledger.ObstacleFinalDecline)
 	c.send(resumption)
+	c.wantObstacle(t, "resuming", ledger.ObstacleFinalDecline)
+	c.send(cardRetry)
+	c.wantObstacle(t, "a retry of the card", ledger.ObstacleNone)
+}
+
+func TestResumingEndsAFinalDeclineUntilTheRaise(t *testing.T) {
+	c := newCardholder(format.Version13, time.Hour)
+	c.send(finalDecline())
+	c.send(resumption)
 	c.wantObstacle(t, "resuming", ledger.ObstacleNone)
+}
+
+// A customer pays every day. A limit that comes later must count all payments in its window, and
+// not many more.
+func TestANewLimitCountsPaymentsBeyondTheLastSixteen(t *testing.T) {
+	c := newCardholder(newest, time.Hour)
+	for paid := int64(1); paid <= 450; paid++ {
+		c.pay()
+		c.play(&step{jump: day})
+		if paid%75 != 0 {
+			continue
+		}
+		for _, days := range []int64{30, 90, 365} {
+			c.send(limited("card-1", per(1000, time.Duration(days)*day), per(1000*2000, time.Duration(days)*day)))
+			p, least := c.policy(), min(paid, days)
+			t.Logf("%d payments, %d days: %d are counted", paid, days, p.CountCap.Counted)
+			if got := p.CountCap.Counted; got < least || got > least*4/3 || p.SumCap.Counted != got*2000 || len(c.found) > 0 {
+				t.Errorf("after %d payments, %d days count %d and %d: %v", paid, days, got, p.SumCap.Counted, c.found)
+			}
+			c.send(cardPolicy(time.Hour, "card-1"))
+		}
+	}
 }
 
 func TestALimitCountsEarlierTopUps(t *testing.T) {
@@ -116,14 +147,13 @@ func TestAStricterLimitEndsNoWait(t *testing.T) {
 }
 
 func TestAPolicyWithoutALimitOpensTenTopUpsADay(t *testing.T) {
-	for version, want := range map[uint32]uint64{format.Version12: 31, newest: 10} {
+	for _, version := range []uint32{format.Version12, newest} {
 		c := newCardholder(version, time.Hour)
 		c.raise()
-		c.send(cardPolicy(time.Hour, "card-1"))
 		for range 30 {
 			c.pay()
 		}
-		if p := c.policy(); p.Made != want || len(c.found) > 0 {
+		if p := c.policy(); p.Made != 10 || len(c.found) > 0 {
 			t.Errorf("a policy of version %d is %+v: %v", version, p, c.found)
 		}
 	}

@@ -49,8 +49,8 @@ func (j *Judge) judgeWriteOff(c *change) {
 }
 
 func (j *Judge) judgeLimitReading(a *account, r *Reading) {
-	limit := a.bindingLimit()
-	if a.parent == nil && (r.DebtLimit != limit.amount || r.NoDebtLimit == limit.stated || r.OwnDebtLimit != a.debtLimit.stated) {
+	limit := a.root.bindingLimit()
+	if r.DebtLimit != limit.amount || r.NoDebtLimit == limit.stated || r.OwnDebtLimit != a.debtLimit.stated {
 		j.report(18, a, "a debt limit differs from its entries", "reads %d, but its entries give %+v", r.DebtLimit, limit)
 	}
 }
@@ -60,29 +60,46 @@ type series struct {
 	paid int64
 	// pending is what the open top-up will add.
 	pending int64
+	// approved is the most debt that staff had approved when one of its top-ups opened.
+	approved int64
 }
 
-// mostDebtOnCard returns the largest debt that the account's top-ups may pay.
-func (a *account) mostDebtOnCard() int64 {
+func (a *account) debtOnCard() int64 { return max(0, -a.available()) }
+
+// followApproval takes an entry that sets a policy.
+func (j *Judge) followApproval(c *change) {
+	switch k, terms := &c.card, c.entry.More().Terms; {
+	case !k.policy.On:
+		k.approvedDebt = 0
+	case terms != nil && terms.CollectDebt:
+		k.approvedDebt = c.debtOnCard()
+		k.use()
+		k.must = true
+	}
+}
+
+// mostDebtOnCard returns the largest debt that the account's top-ups may pay, given what staff have
+// approved.
+func (a *account) mostDebtOnCard(approved int64) int64 {
 	each := min(max(a.card.policy.Amount, a.card.policy.Target), 1<<60)
-	return max(3*each, a.debtLimit.amount)
+	return max(3*each+min(approved, 1<<62), a.debtLimit.amount)
 }
 
 func (j *Judge) owesTooMuch(a *account) bool {
-	return j.paysInFull && a.card.policy.On && -a.available() > a.mostDebtOnCard()
+	return j.paysInFull && a.card.policy.On && -a.available() > a.mostDebtOnCard(a.card.approvedDebt)
 }
 
 // followSeries checks that no series of top-ups pays off more debt than three top-ups would.
 func (j *Judge) followSeries(c *change) {
 	switch e, s := c.entry, &c.card.series; {
 	case e.Kind == format.EntryTopUpOpened:
-		debt := max(0, -c.available())
-		s.pending = min(e.TopUp.Amount, debt)
-		if j.paysInFull && s.paid+debt > c.mostDebtOnCard() {
+		debt := c.debtOnCard()
+		s.pending, s.approved = min(e.TopUp.Amount, debt), max(s.approved, c.card.approvedDebt)
+		if j.paysInFull && s.paid+debt > c.mostDebtOnCard(s.approved) {
 			j.report(9, c.account, "top-ups pay off more debt than three top-ups", "has paid %d, and is charged for %d more", s.paid, debt)
 		}
 	case e.Kind == format.EntryTopUpSucceeded && c.amount > 0:
-		*s = series{paid: s.paid + s.pending}
+		*s = series{paid: s.paid + s.pending, approved: s.approved}
 	case e.Kind == format.EntryTopUpPolicySet, e.Kind == format.EntryLimitsSet, e.More().OpeningBalance, !j.paysInFull:
 		*s = series{}
 	}

@@ -2,6 +2,7 @@ package laws
 
 import (
 	"math"
+	"slices"
 	"testing"
 	"time"
 
@@ -133,6 +134,27 @@ func TestAnOwnLimitLetsTopUpsPayALargeDebt(t *testing.T) {
 	c.send(ownDebtLimit(10_000))
 	c.send(chargeOf(12_500))
 	c.wantObstacle(t, "a debt within the account's limit", ledger.ObstacleNone)
+}
+
+func TestStaffLetTopUpsPayOneLargeDebt(t *testing.T) {
+	pay := settlement(format.OutcomeSucceeded)
+	for name, payments := range map[string][]format.Operation{
+		"top-ups":  slices.Repeat([]format.Operation{pay}, 6),
+		"a credit": {{Kind: format.KindCredit, Credit: customerID, Amount: 12_000}},
+	} {
+		c := newDebtor(newest)
+		c.send(chargeOf(12_500))
+		c.wantObstacle(t, "a large charge", ledger.ObstacleDebt)
+		c.send(debtCollection)
+		c.wantObstacle(t, "the approval", ledger.ObstacleNone)
+		for _, op := range payments {
+			c.send(op)
+		}
+		c.send(chargeOf(12_000))
+		if r := c.readings[0]; r.Posted != -10_000 || !slices.Contains(r.Policy.Obstacles.List(), ledger.ObstacleDebt) || len(c.found) > 0 {
+			t.Errorf("after %s and the next large charge, %d is posted, and the policy is %+v: %v", name, r.Posted, r.Policy, c.found)
+		}
+	}
 }
 
 func TestAnExpiryOpensNoTopUpAfterALargeDebt(t *testing.T) {

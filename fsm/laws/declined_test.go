@@ -49,6 +49,12 @@ var (
 	resumption  = format.Operation{
 		Kind: format.KindSetTopUp, Credit: customerID, TopUp: &format.TopUpFields{}, Terms: &format.Terms{Resume: true},
 	}
+	cardRetry = format.Operation{
+		Kind: format.KindSetTopUp, Credit: customerID, TopUp: &format.TopUpFields{}, Terms: &format.Terms{RetryCard: true},
+	}
+	debtCollection = format.Operation{
+		Kind: format.KindSetTopUp, Credit: customerID, TopUp: &format.TopUpFields{}, Terms: &format.Terms{CollectDebt: true},
+	}
 )
 
 // send applies operations as one group.

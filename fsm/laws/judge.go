@@ -54,6 +54,11 @@ type Judge struct {
 // Observe judges the next step.
 func (j *Judge) Observe(s *Step) []Violation {
 	j.found = nil
+	if j.version < format.Version14 && s.Version >= format.Version14 {
+		for _, a := range j.accounts {
+			a.card.limitOldPolicy()
+		}
+	}
 	j.version = s.Version
 	j.paysInFull = j.paysInFull || s.Version >= format.Version13
 	j.judgeRefusalsEffect(s, j.noteRefusal(s))
@@ -68,6 +73,7 @@ func (j *Judge) Observe(s *Step) []Violation {
 	}
 	for _, a := range j.accounts {
 		if a.role == customer {
+			a.card.approvedDebt = min(a.card.approvedDebt, a.debtOnCard())
 			j.judgeBalance(a)
 			j.judgeLapses(a)
 			j.judgeRegained(a)

@@ -244,7 +244,10 @@ func (r *run) raise() {
 	for i := range before {
 		was := before[i]
 		is := r.readings[i]
-		was.Policy.HeldBack = is.Policy.HeldBack // it explains, by the rules in force
+		was.Policy.HeldBack, was.Policy.Obstacles = is.Policy.HeldBack, is.Policy.Obstacles // they explain, by the rules in force
+		if was.Policy.CountCap.Window == 0 && was.Policy.SumCap.Window == 0 {               // it gets the default
+			was.Policy.CountCap = is.Policy.CountCap
+		}
 		// A top-up that the older rules could not open may open. The judge checks that it is due.
 		if was.Policy.Open == "" && is.Policy.Open != "" {
 			was.Policy = is.Policy

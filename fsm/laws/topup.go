@@ -3,6 +3,7 @@ package laws
 import (
 	"cmp"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/ballastdb/ballast/fsm/format"
@@ -35,6 +36,8 @@ type card struct {
 	// open is the id of its newest top-up, and source the slot of the account that pays for that.
 	open   string
 	source uint32
+	// raisedWith is the id of the top-up that was open at a raise of the version.
+	raisedWith string
 	// openPrice is the price of that top-up.
 	openPrice cardPrice
 	// toldObstacle is that of the newest entry about a held-back top-up, until a top-up opens.
@@ -42,9 +45,11 @@ type card struct {
 	toldObstacle ledger.Obstacle
 	stillWaits   bool
 	// bought has the entries of the top-ups that succeeded.
-	bought  map[uint64]bool
-	series  series
-	history cardHistory
+	bought map[uint64]bool
+	series series
+	// approvedDebt is what is left of the debt that staff have let top-ups pay.
+	approvedDebt int64
+	history      cardHistory
 	declined
 }
 
@@ -98,6 +103,13 @@ func (c *card) raise(isLow, isPaused bool) {
 	c.must = false
 	c.declined = declined{} // a wait that has begun ends as the older rules said
 	c.history = cardHistory{}
+	c.raisedWith = c.open
+}
+
+func (c *card) pauseIf(takesBack bool) {
+	if takesBack {
+		c.paused, c.approvedDebt = true, 0
+	}
 }
 
 func (c *card) use() {
@@ -132,7 +144,11 @@ func (j *Judge) followCard(c *change) {
 	k := &c.card
 	switch e := c.entry; {
 	case e.Kind == format.EntryTopUpPolicySet:
-		k.followPolicy(e)
+		k.followPolicy(e, j.version)
+		j.followApproval(c)
+		if k.policy.On && limitsOf(&k.policy) == [format.MaxCaps]format.Cap{} && j.version >= format.Version14 {
+			j.report(19, c.account, "a policy has no limit", "has entry %d", e.Sequence)
+		}
 	case e.Kind == format.EntryTopUpOpened:
 		j.judgeOpening(c)
 		k.may = true // if this one is not enough, another may follow
@@ -143,7 +159,7 @@ func (j *Judge) followCard(c *change) {
 			k.bought = map[uint64]bool{}
 		}
 		k.bought[e.Sequence] = true
-		k.history.payments = append(k.history.payments, cardPayment{e.Time, e.TopUp.Amount})
+		k.history.rememberPayment(e, j.version)
 		k.used = k.usedSinceOpen
 		k.served = !k.edited
 		k.charged = false
@@ -158,12 +174,12 @@ func (j *Judge) followCard(c *change) {
 	case e.Kind == format.EntryChargeback:
 		k.hadChargeback = k.hadChargeback || c.pays
 		k.disputed = k.disputed || c.pays
-		k.paused = k.paused || k.disputed
+		k.pauseIf(c.pays)
 	case e.Kind == format.EntryReversal && c.amount < 0:
-		k.paused = k.paused || k.policy.On && k.bought[e.Original]
+		k.pauseIf(k.policy.On && k.bought[e.Original])
 	case e.Kind == format.EntryGrantRevoked:
 		first := e.More().Grant.First
-		k.paused = k.paused || k.policy.On && k.bought[first]
+		k.pauseIf(k.policy.On && k.bought[first])
 		if j.grants[first].revoked {
 			delete(k.bought, first) // money that returns to it later has entries of the same kind
 		}
@@ -197,7 +213,7 @@ func (a *account) isLow() bool { return a.card.policy.On && a.level() < a.card.p
 
 // followPolicy follows an entry that sets a policy. Law 7 says that the same terms change nothing,
 // so they need not make a top-up due.
-func (c *card) followPolicy(e *format.Entry) {
+func (c *card) followPolicy(e *format.Entry, version uint32) {
 	terms := cmp.Or(e.More().Terms, &format.Terms{})
 	p := policy{*e.Policy, terms.IgnoreHolds, terms.Lifetime, cardPriceOf(e)}
 	c.edited = c.edited || p != c.policy
@@ -206,9 +222,10 @@ func (c *card) followPolicy(e *format.Entry) {
 	moved.Threshold, moved.CountCap, moved.SumCap = p.Threshold, p.CountCap, p.SumCap
 	isGrouped, isChanged := e.Fingerprint.Place != 0, p != c.policy
 	mayRenew := isGrouped && p.Payment == c.terms.Payment
+	endsWait := terms.Resume || terms.RetryCard
 	switch {
-	case !p.On && !isGrouped && !terms.Resume:
-	case p != moved || terms.Resume: // a group that removes a policy may end the wait too
+	case !p.On && !isGrouped && !endsWait:
+	case p != moved || endsWait: // a group that removes a policy may end the wait too
 		c.must = true
 		c.declined = declined{}
 	case !c.policy.On || p.Threshold != c.policy.Threshold: // new limits alone make no top-up due
@@ -223,9 +240,10 @@ func (c *card) followPolicy(e *format.Entry) {
 		c.terms = p
 		c.source = p.Source
 	}
-	if terms.Resume {
+	if terms.RetryCard || terms.Resume && version < format.Version14 {
 		c.revive()
-	} else if p.On && isChanged && !mayRenew {
+	}
+	if !endsWait && p.On && isChanged && !mayRenew {
 		c.waitForCardTests()
 	}
 }
@@ -271,10 +289,22 @@ func (j *Judge) judgeTopUps(a *account, r *Reading) {
 	if p.Paused != (k.paused && (k.terms.On || j.version >= format.Version13)) { // older versions show no pause before the first policy
 		j.report(9, a, "a pause begins or ends without a reason", "reads paused: %t", p.Paused)
 	}
+	j.judgeObstacles(a, r)
 	if k.broken != "" {
 		j.report(9, a, k.broken, "has %d declines in a row", k.declines)
 	}
 	k.edited, k.broken = false, ""
+}
+
+// judgeObstacles checks that a policy that is on names exactly the obstacles that waiting does not end.
+func (j *Judge) judgeObstacles(a *account, r *Reading) {
+	lasting := []ledger.Obstacle{
+		ledger.ObstaclePaused, ledger.ObstacleFinalDecline, ledger.ObstacleSource, ledger.ObstacleDebt, ledger.ObstacleFrozen,
+	}
+	want := slices.DeleteFunc(lasting, func(o ledger.Obstacle) bool { return !j.isTrue(o, a, r) })
+	if got := r.Policy.Obstacles.List(); r.Policy.On && j.version >= format.Version14 && !slices.Equal(got, want) {
+		j.report(8, a, "a policy does not name its obstacles", "names %d, but has %d", got, want)
+	}
 }
 
 // isTrue reports whether an account can have the obstacle that its policy names.
@@ -312,6 +342,10 @@ func (j *Judge) judgeUnleased(a *account, r *Reading, low bool) {
 	t := &r.TopUp
 	if a.card.paused {
 		j.report(9, a, "a top-up stays open after one was taken back", "is to be charged %d", t.Amount)
+	}
+	if debt := max(0, -a.level()); p.Target != 0 && j.version >= format.Version14 && a.card.raisedWith != p.Open &&
+		t.Amount-max(1, p.RoundTo)-debt >= p.Target {
+		j.report(9, a, "an unleased top-up pays a debt that is gone", "is to be charged %d, and owes %d", t.Amount, debt)
 	}
 	if !a.card.edited {
 		return

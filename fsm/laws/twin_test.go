@@ -177,9 +177,9 @@ func (p *pair) repeat(like action) {
 	}
 	a.Operation = cloneOperation(a.Operation)
 	a.ID = like.ID
-	// Resume, Now and Prorate are commands, not terms.
+	// These are commands, not terms.
 	if a.Terms != nil {
-		a.Terms.Resume = false
+		a.Terms.Resume, a.Terms.RetryCard, a.Terms.CollectDebt = false, false, false
 	}
 	if a.Kind == format.KindSetAllowance {
 		a.Terms.Allowance.Now = false

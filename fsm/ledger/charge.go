@@ -85,10 +85,10 @@ func (u *unit) chargeAccount(r *request, mv movement) {
 	if !u.checkConditions(r, mv.subject(), mv.side) || r.op.Amount > 0 && !u.checkOpen(r, mv) {
 		return
 	}
-	if len(r.op.Hold) > 0 { // a debit has no other fields that lead to the hold
+	if len(r.op.Hold) > 0 {
 		r.op = new(*r.op)
 		r.op.Code = r.code
-		if len(r.op.Reference) == 0 {
+		if len(r.op.Reference) == 0 && !u.follows(holdsAreNoReference) {
 			r.op.Reference = r.op.Hold
 		}
 	}
@@ -104,6 +104,9 @@ func (u *unit) chargeAccount(r *request, mv movement) {
 		return
 	}
 	e.extend().ForHold = len(r.op.Hold) > 0
+	if u.follows(holdsAreNoReference) {
+		e.Extension.ChargedHold = string(r.op.Hold)
+	}
 	r.tellAmount(e.Amount)
 	e.noteUncharged(r)
 }

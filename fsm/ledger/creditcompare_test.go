@@ -63,7 +63,7 @@ func (r *creditRun) grantsOf(id string) (grants []Grant) {
 func (r *creditRun) compareAccount(a *Account, m *customer) {
 	want, available := *a, r.m.available(a.ID)
 	want.Granted, _ = m.inGrants()
-	want.Posted, want.Held, want.Available, want.Floor, want.DebtLimit = m.posted(), m.held(), available, m.floor, m.debtLimit
+	want.Posted, want.Held, want.Available, want.Floor, want.DebtLimit = m.posted(), m.held(), available, m.floor, r.m.root(a.ID).debtLimit
 	want.Frozen, want.Closed, want.Parent, want.Low, want.CalendarCaps = m.frozen, m.closed, m.parent, m.low, nil
 	for _, b := range m.calendar {
 		want.CalendarCaps = append(want.CalendarCaps, b.use(r.now))

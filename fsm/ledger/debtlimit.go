@@ -123,8 +123,7 @@ func setLedgerLimit(e *entryDraft, credits *accountDraft) {
 	e.extend().Terms = &after
 }
 
-// setDebtLimit adds the limit that binds the account. Only an account with money of its own has
-// one.
+// setDebtLimit adds the limit that binds the account. An account with a parent inherits it.
 func (v *Account) setDebtLimit(a *account, inWallet int64, ofLedger debtLimit) {
 	if a.flags&(flagSystem|flagChild) != 0 {
 		return

@@ -100,10 +100,12 @@ type inheritance struct {
 	slot      uint32
 	spendable int64
 	version   uint64
+	debtLimit debtLimit
 }
 
 func (a *Account) inheritance() inheritance {
-	return inheritance{id: a.ID, slot: a.Slot, spendable: a.Spendable(), version: a.Version}
+	limit := debtLimit{amount: a.DebtLimit, stated: !a.NoDebtLimit}
+	return inheritance{id: a.ID, slot: a.Slot, spendable: a.Spendable(), version: a.Version, debtLimit: limit}
 }
 
 // inherit completes an account with what follows from its parent. version says whether the rule
@@ -111,6 +113,7 @@ func (a *Account) inheritance() inheritance {
 func (a *Account) inherit(parent inheritance, version bool) {
 	a.Parent, a.Available = parent.id, a.within(parent.spendable, 0)
 	a.ParentSlot = parent.slot
+	a.DebtLimit, a.NoDebtLimit = parent.debtLimit.amount, !parent.debtLimit.stated
 	if version {
 		a.Version += parent.version
 	}

@@ -106,7 +106,7 @@ func (s *State) mayChangeTopUp(t *accountDraft) bool {
 	mayCancel := t.flags&flagsStopped != 0 && le.Uint32(rec[offPolicyOpen:]) != 0
 	wait := topUpWait(rec[offPolicyNeed] >> policyWaitShift)
 	mayEndWait := wait == waitsForDebt || wait != waitsNot && s.endsWait(t)
-	return below || mayCancel || mayEndWait
+	return below || mayCancel || mayEndWait || s.wasInDebt(t)
 }
 
 func (u *unit) considerTopUp(p *policyDraft) {
@@ -114,6 +114,9 @@ func (u *unit) considerTopUp(p *policyDraft) {
 	frozen := t.flags&flagsStopped != 0
 	u.updateNeed(t, p)
 	u.trackDebt(p)
+	if u.paysVanishedDebt(p) {
+		u.cancelTopUp(p)
+	}
 	switch {
 	case p.open != 0:
 		if frozen || p.isPaused() {

@@ -20,13 +20,30 @@ func (p *topUpPolicy) hasLimit() bool {
 }
 
 // limitsOf returns the limits that an operation gives a policy. A policy from before cluster
-// version 13 may have none, and stays so for as long as it is on.
+// version 13 may have none, and stays so until everyPolicyHasALimit.
 func (u *unit) limitsOf(r *request, p *policyDraft) [MaxCaps]Cap {
-	isUnlimited := p.before.on && !p.before.hasLimit()
-	if r.op.Caps != [MaxCaps]Cap{} || isUnlimited || !u.isGuarded(r) {
+	mayHaveNone := p.before.on && !p.before.hasLimit() || !u.isGuarded(r)
+	if r.op.Caps != [MaxCaps]Cap{} || mayHaveNone && !u.follows(everyPolicyHasALimit) {
 		return r.op.Caps
 	}
 	return [MaxCaps]Cap{CapCount: defaultCount}
+}
+
+// limitOldPolicy gives the default count to a policy that was just read, and has no limit. The
+// record gets it with its next change, so that the raise itself does no work for each policy.
+func (u *unit) limitOldPolicy(p *policyDraft) {
+	if p.on && !p.hasLimit() && u.follows(everyPolicyHasALimit) {
+		u.takeLimits(p, [MaxCaps]Cap{CapCount: defaultCount})
+		p.before.caps = p.caps
+	}
+}
+
+// noteStatedCount remembers whether a caller has stated a count that looks like the default. What a
+// restore brings back has every count, stated or not.
+func (u *unit) noteStatedCount(r *request, p *policyDraft) {
+	if u.follows(statedCountsAreTerms) && u.isGuarded(r) {
+		u.memoryOf(p).statesCount = r.op.Caps[CapCount] == defaultCount
+	}
 }
 
 // checkTopUpsInARow refuses terms that would charge a card many times in a row, unless they state a
@@ -55,17 +72,35 @@ func (u *unit) takeLimits(p *policyDraft, caps [MaxCaps]Cap) {
 		case c.Window == was.Window:
 			was.Limit = c.Limit
 		case u.follows(policiesRememberTopUps):
-			*was = carryOver(*was, c, u.rememberedBy(p, i), u.now())
+			*was = u.replaceLimit(p, i, c)
 		default:
 			*was = u.newCap(c)
 		}
 	}
 }
 
+// replaceLimit returns the state of a limit that is new, or has another window. What the old limit
+// has counted is more exact than the archive, but covers only the old window.
+func (u *unit) replaceLimit(p *policyDraft, limit int, terms Cap) capState {
+	was, remembered := p.caps[limit], u.rememberedBy(p, limit)
+	next := carryOver(was, terms, remembered, u.now())
+	if was.Window > terms.Window {
+		return next
+	}
+	withArchive := carryOver(capState{}, terms, append(remembered, u.memoryOf(p).archive.countedBy(limit)...), u.now())
+	if withArchive.sum() > next.sum() {
+		return withArchive
+	}
+	return next
+}
+
 // rememberPayment notes a top-up that has just succeeded.
 func (u *unit) rememberPayment(p *policyDraft, amount int64) {
 	if u.follows(policiesRememberTopUps) {
 		m := u.memoryOf(p)
+		if oldest := m.paid[len(m.paid)-1]; oldest.at != 0 && u.follows(limitsCountAllPayments) {
+			m.archive.add(oldest, u.now())
+		}
 		pushFront(m.paid[:], countedTopUp{u.now(), amount})
 		m.reason, m.reasonCard = "", 0
 	}

@@ -23,6 +23,17 @@ type topUpMemory struct {
 	tries [16]int64
 	// paid has the top-ups that have succeeded.
 	paid [16]countedTopUp
+
+	laterMemory
+}
+
+// laterMemory is what cluster version 14 has added to a memory. It has a record of its own.
+type laterMemory struct {
+	// statesCount is set if a caller has stated a count that looks like the default.
+	statesCount bool
+	// approvedDebt is what is left of the debt that staff have let top-ups pay.
+	approvedDebt int64
+	archive      topUpArchive
 }
 
 // countedTopUp is an amount with the log time from which it counts against a limit.
@@ -45,11 +56,19 @@ func pushFront[T any](list []T, item T) {
 // Places in the record of a memory.
 const (
 	offMemoryReasonLen = 12
+	offMemoryIsLater   = 13
 	offMemoryDeadCards = 32
 	offMemoryReason    = 64
 	offMemoryDeclines  = 128
 	offMemoryTries     = 168
 	offMemoryPaid      = 296
+)
+
+// Places in the record of a laterMemory.
+const (
+	offLaterStatesCount  = 14
+	offLaterApprovedDebt = 16
+	offLaterArchive      = 24
 )
 
 func (m *topUpMemory) decode(rec []byte) {
@@ -90,37 +109,63 @@ func (m *topUpMemory) encode(rec []byte, account uint32) {
 	}
 }
 
-// memoryTable is the table of memories. An account gets a record when its policy first has
-// something to remember, and keeps it forever.
-type memoryTable struct {
-	table  *page.Table
-	byUser map[uint32]uint32 // account's slot -> record's slot
+func (m *laterMemory) decode(rec []byte) {
+	m.statesCount, m.approvedDebt = rec[offLaterStatesCount] != 0, i64(rec[offLaterApprovedDebt:])
+	m.archive.decode(rec[offLaterArchive:])
 }
 
-func (b *memoryTable) forgetDerived() { b.byUser = map[uint32]uint32{} }
+func (m *laterMemory) encode(rec []byte, account uint32) {
+	le.PutUint32(rec[8:], account)
+	rec[offMemoryIsLater], rec[offLaterStatesCount] = 1, bit(m.statesCount)
+	putI64(rec[offLaterApprovedDebt:], m.approvedDebt)
+	m.archive.encode(rec[offLaterArchive:])
+}
+
+// memoryTable is the table of memories. An account gets each of its two records when its policy
+// first has something to remember there, and keeps it forever.
+type memoryTable struct {
+	table               *page.Table
+	byUser, laterByUser map[uint32]uint32 // account's slot -> record's slot
+}
+
+func (b *memoryTable) forgetDerived() {
+	b.byUser, b.laterByUser = map[uint32]uint32{}, map[uint32]uint32{}
+}
 
 // get returns an account's memory, which is empty if it has no record.
 func (b *memoryTable) get(account uint32) (m topUpMemory) {
 	if slot, ok := b.byUser[account]; ok {
 		m.decode(b.table.Get(uint64(slot)))
 	}
+	if slot, ok := b.laterByUser[account]; ok {
+		m.laterMemory.decode(b.table.Get(uint64(slot)))
+	}
 	return m
 }
 
 // put stores an account's memory if it has changed.
 func (b *memoryTable) put(account uint32, m *topUpMemory, index uint64) {
-	if *m == b.get(account) {
-		return
+	stored := b.get(account)
+	if m.laterMemory != stored.laterMemory {
+		b.write(b.laterByUser, account, m.laterMemory.encode, index)
+		stored.laterMemory = m.laterMemory
 	}
-	if slot, ok := b.byUser[account]; ok {
-		m.encode(b.table.Begin(uint64(slot)), account)
+	if *m != stored {
+		b.write(b.byUser, account, m.encode, index)
+	}
+}
+
+// write changes or adds an account's record. slots is the index of that kind of record.
+func (b *memoryTable) write(slots map[uint32]uint32, account uint32, encode func(rec []byte, account uint32), index uint64) {
+	if slot, ok := slots[account]; ok {
+		encode(b.table.Begin(uint64(slot)), account)
 		b.table.End(uint64(slot), index)
 		return
 	}
 	slot, rec := b.table.Append(index)
-	m.encode(rec, account)
+	encode(rec, account)
 	b.table.End(slot, index)
-	b.byUser[account] = uint32(slot)
+	slots[account] = uint32(slot)
 }
 
 // memoryOf returns the unit's working copy of a policy's memory. Before cluster version 13 it is
@@ -139,12 +184,15 @@ func (s *State) rebuildMemories(pause *yielder) error {
 			return err
 		}
 		rec := b.table.Get(slot)
-		account := le.Uint32(rec[8:])
-		if _, twice := b.byUser[account]; twice || uint64(account) >= s.accounts.Len() || rec[offMemoryReasonLen] > format.MaxReasonLen {
+		account, slots := le.Uint32(rec[8:]), b.byUser
+		if rec[offMemoryIsLater] != 0 {
+			slots = b.laterByUser
+		}
+		if _, twice := slots[account]; twice || uint64(account) >= s.accounts.Len() || rec[offMemoryReasonLen] > format.MaxReasonLen {
 			return stateError("the memory %d of a policy is a duplicate, has an overlong reason, or names account %d, "+
 				"which is not among the %d accounts", slot, account, s.accounts.Len())
 		}
-		b.byUser[account] = uint32(slot)
+		slots[account] = uint32(slot)
 	}
 	return nil
 }

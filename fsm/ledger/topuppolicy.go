@@ -131,6 +131,7 @@ func (u *unit) openPolicy(t *accountDraft) *policyDraft {
 		stored.price = u.state.prices.topUpPrice(priceOfPolicy, t.slot)
 		t.policy = reuse(&u.policies)
 		*t.policy = policyDraft{topUpPolicy: stored, before: stored, slot: slot, owner: t}
+		u.limitOldPolicy(t.policy)
 	}
 	return t.policy
 }
@@ -165,27 +166,43 @@ func (u *unit) evaluateSetTopUp(r *request) {
 	case r.op.SetsPolicy() && u.isGuardedMerge(r) && u.hasPolicyThatIsOff(t):
 		r.refuse(CodeTopUpPolicyOff, SideCredit)
 	case r.op.SetsPolicy():
-		keepsCount := r.op.Keeps(TermCountCap)
-		if was := u.policyTermsOf(t); u.mergePolicy(r, &was) {
-			hadDefault := u.follows(mistakesAreRefused) && isDefaultLimit(was.CountCap, was.SumCap)
-			u.setPolicy(r, t, keepsCount && hadDefault)
-			is := u.policyTermsOf(t)
-			if is.CountCap = r.op.Caps[CapCount]; hadDefault { // the default is no term of the caller's
-				was.CountCap = Cap{}
-			}
-			u.tellRemoved(r, was.removedIn(&is))
-		}
+		u.changePolicy(r, t)
 	default:
 		u.resumePolicy(r, t)
 	}
 }
 
-// resumePolicy ends the pause, the wait and the final decline of a policy. One that is off stays
-// off.
+// changePolicy sets or merges terms, and names those that it has removed.
+func (u *unit) changePolicy(r *request, t *accountDraft) {
+	keepsCount, was := r.op.Keeps(TermCountCap), u.policyTermsOf(t)
+	if !u.mergePolicy(r, &was) {
+		return
+	}
+	looksDefault := u.follows(mistakesAreRefused) && isDefaultLimit(was.CountCap, was.SumCap)
+	hadDefault := looksDefault && !u.memoryOf(t.policy).statesCount
+	u.setPolicy(r, t, keepsCount && hadDefault)
+	if r.res.Code != CodeApplied {
+		return
+	}
+	if !keepsCount {
+		u.noteStatedCount(r, t.policy)
+	}
+	is := u.policyTermsOf(t)
+	if hadDefault || is.CountCap == was.CountCap && looksDefault { // the caller loses no term of its own
+		was.CountCap = Cap{}
+	}
+	is.CountCap = r.op.Caps[CapCount]
+	u.tellRemoved(r, was.removedIn(&is))
+}
+
+// resumePolicy ends obstacles of a policy, and keeps its terms. One that is off stays off.
 func (u *unit) resumePolicy(r *request, t *accountDraft) {
 	p := u.openPolicy(t)
 	if p == nil || !p.on && !p.isPaused() && !u.hasDeadCard(p) {
 		r.refuse(CodeUnknownTopUp, SideCredit)
+		return
+	}
+	if !u.checkCanResume(r, p) {
 		return
 	}
 	u.acceptPolicy(r, p)
@@ -214,6 +231,9 @@ func (u *unit) setPolicy(r *request, t *accountDraft, keepsDefault bool) {
 	t.setFlag(flagTopUpIgnoresHolds, r.op.GetTerms().IgnoreHolds)
 	changed := p.topUpPolicy != before || t.flags != flagsBefore
 	if changed && u.follows(topUpsFitTheirLimits) && !u.checkCanTopUp(r, p) {
+		return
+	}
+	if !u.checkCanResume(r, p) {
 		return
 	}
 	u.restartTries(r, p, before, flagsBefore)
@@ -250,22 +270,15 @@ func (p *topUpPolicy) startAfresh(t *accountDraft) {
 // acceptPolicy accepts an operation that sets or resumes a policy. Its entry has all terms, unless
 // the policy is off.
 func (u *unit) acceptPolicy(r *request, p *policyDraft) {
-	t := p.owner
-	more := Terms{Resume: r.op.GetTerms().Resume}
+	t, asked := p.owner, r.op.GetTerms()
+	more := Terms{Resume: asked.Resume, RetryCard: asked.RetryCard, CollectDebt: asked.CollectDebt}
 	if p.on {
 		more.IgnoreHolds = t.flags&flagTopUpIgnoresHolds != 0
 		more.Lifetime = p.grantLifetime
 		p.price.addTo(&more)
 	}
-	more.HasPrice = more.HasPrice || r.op.GetTerms().HasPrice // a restore must be able to repeat a removal
-	if more.Resume {
-		if p.isPaused() {
-			p.beginSeries(u.now())
-		}
-		u.endPause(p)
-		u.reviveCard(p)
-		p.startAfresh(t)
-	}
+	more.HasPrice = more.HasPrice || asked.HasPrice // a restore must be able to repeat a removal
+	u.endObstacles(p, asked)
 	e := u.acceptChange(r, EntryTopUpPolicySet, t)
 	e.describe().Policy = new(u.policyTermsOf(t).TopUpTerms)
 	if !more.Empty() {
@@ -302,6 +315,7 @@ func (u *unit) dropPolicy(t *accountDraft) {
 	p.on = false
 	p.look = 0
 	p.wait = waitsNot
+	u.memoryOf(p).approvedDebt = 0
 	if !u.pauseOutlastsPolicy(p) {
 		u.endPause(p)
 	}

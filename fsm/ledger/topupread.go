@@ -166,11 +166,13 @@ type TopUpPolicy struct {
 	PausedAt int64
 	PausedBy string
 	// FinalDecline is set if the card has had one. DeclineReason is that of the last decline, if it
-	// was this card's, until a success or a resume.
+	// was this card's, until a success or until the card may be tried afresh.
 	FinalDecline  bool
 	DeclineReason string
 	// HeldBack is set if the account is below its threshold and has no open top-up.
 	HeldBack Obstacle
+	// Obstacles has all that waiting does not end, even if the account is not below its threshold.
+	Obstacles ObstacleSet
 	// Open is the id of the open top-up, or empty if there is none.
 	Open string
 	// Made counts the account's top-ups, and Declines its consecutive declines. RestsUntil is the
@@ -204,6 +206,10 @@ func (s *State) TopUpPolicy(account []byte) (v TopUpPolicy, known, ok bool) {
 	if v.On && v.Open == "" {
 		v.HeldBack = s.obstacleOf(slot)
 	}
+	if s.isDue(slot) { // a renewal may have paid the debt
+		u, t = s.projected(slot, s.meta.logTime)
+		v.Obstacles = u.lastingObstacles(u.openPolicy(t))
+	}
 	return v, true, true
 }
 
@@ -220,7 +226,7 @@ func (u *unit) readPolicy(t *accountDraft, p *policyDraft) TopUpPolicy {
 		Threshold: p.threshold, Amount: p.amount, Target: p.target, BackOff: p.backOff, KeyLifetime: p.keyLifetime, RoundTo: p.unit,
 		CountCap: use[CapCount], SumCap: use[CapSum], Payment: string(p.payment[:p.paymentLen]), Made: p.made,
 		Declines: p.declines, LooksAt: p.look, IgnoreHolds: t.flags&flagTopUpIgnoresHolds != 0, GrantLifetime: p.grantLifetime,
-		Price: p.price.amount, Currency: p.price.currency,
+		Price: p.price.amount, Currency: p.price.currency, Obstacles: u.lastingObstacles(p),
 	}
 	if !p.hasTerms() {
 		v.Source = ""

@@ -39,6 +39,7 @@ func (u *unit) pauseTopUps(e *entryDraft, t *accountDraft, cause topUpPause) {
 	if p == nil {
 		p = u.createPolicy(t)
 	}
+	u.memoryOf(p).approvedDebt = 0
 	if p.pause == cause || p.isPaused() && cause != pausedByChargeback {
 		return
 	}
@@ -50,6 +51,66 @@ func (u *unit) pauseTopUps(e *entryDraft, t *accountDraft, cause topUpPause) {
 }
 
 func (u *unit) endPause(p *policyDraft) { p.pause, u.memoryOf(p).pausedAt = notPaused, 0 }
+
+// checkCanResume refuses a resume that would leave the card untried, and end no pause. Its caller
+// expects a top-up.
+func (u *unit) checkCanResume(r *request, p *policyDraft) bool {
+	asked := r.op.GetTerms()
+	isInVain := asked.Resume && !asked.RetryCard && !p.isPaused() && u.hasDeadCard(p)
+	if isInVain && u.follows(finalDeclinesOutlastResumes) && u.isGuarded(r) {
+		r.refuse(format.CodeFinalDecline, format.SideCredit)
+		return false
+	}
+	return true
+}
+
+// endObstacles ends what an operation names. Each obstacle has its own word, so that staff who end
+// one do not end another by accident.
+func (u *unit) endObstacles(p *policyDraft, asked *format.Terms) {
+	if asked.Resume {
+		if p.isPaused() {
+			p.beginSeries(u.now())
+		}
+		u.endPause(p)
+	}
+	staysDead := u.follows(finalDeclinesOutlastResumes) && u.hasDeadCard(p)
+	if asked.RetryCard || asked.Resume && !staysDead {
+		u.reviveCard(p)
+	}
+	if asked.Resume || asked.RetryCard {
+		p.startAfresh(p.owner)
+	}
+	if asked.CollectDebt && p.on {
+		u.approveDebt(p)
+	}
+}
+
+// ObstacleSet has a bit for each obstacle, at the place of its number.
+type ObstacleSet uint32
+
+// lastingOrder has the obstacles that waiting does not end, in the order in which they count.
+var lastingOrder = []Obstacle{ObstaclePaused, ObstacleFinalDecline, ObstacleSource, ObstacleDebt, ObstacleFrozen}
+
+// List returns the obstacles in the order in which they count.
+func (s ObstacleSet) List() (list []Obstacle) {
+	for _, o := range lastingOrder {
+		if s&(1<<o) != 0 {
+			list = append(list, o)
+		}
+	}
+	return list
+}
+
+// lastingObstacles returns all obstacles that waiting does not end, whatever the balance is. A
+// policy that is off has only those that it has stored.
+func (u *unit) lastingObstacles(p *policyDraft) ObstacleSet {
+	only := func(o Obstacle, isThere bool) ObstacleSet { return ObstacleSet(bit(isThere)) << o }
+	return only(ObstaclePaused, p.isPaused()) |
+		only(ObstacleFinalDecline, u.hasDeadCard(p)) |
+		only(ObstacleSource, p.on && u.hasStoppedSource(p)) |
+		only(ObstacleDebt, p.on && u.owesTooMuch(p)) |
+		only(ObstacleFrozen, p.on && p.owner.flags&flagsStopped != 0)
+}
 
 // pauseOutlastsPolicy reports whether a pause stays when the policy is removed. A pause without a
 // cause stays if the account ever had a chargeback.
@@ -104,6 +165,9 @@ func (u *unit) tellObstacle(r *request, p *policyDraft) {
 		trial := *p // considerTopUps decides later, about the whole group
 		u.updateNeed(p.owner, &trial)
 		told.HeldBack = uint8(u.planTopUp(p.owner, &trial).obstacle)
+	}
+	if u.follows(answersNameAllObstacles) {
+		told.Obstacles = uint32(u.lastingObstacles(p))
 	}
 	if told != (format.PolicyStatus{}) {
 		u.effectOf(r.res).Policy = told

@@ -222,6 +222,19 @@ const (
 	grantsAreWhollyOpening rule = Version14 // see format.Extension.WhollyOpening
 )
 
+// holdsAreNoReference: see chargeAccount.
+const holdsAreNoReference rule = Version14
+
+// What version 14 decides differently about cards.
+const (
+	finalDeclinesOutlastResumes rule = Version14 // see endObstacles
+	answersNameAllObstacles     rule = Version14 // see lastingObstacles
+	everyPolicyHasALimit        rule = Version14 // see limitOldPolicy
+	statedCountsAreTerms        rule = Version14 // see noteStatedCount
+	limitsCountAllPayments      rule = Version14 // see topuparchive.go
+	topUpsFollowTheDebt         rule = Version14 // see topupdebt.go
+)
+
 // follows reports whether a rule is in force.
 func (s *State) follows(r rule) bool { return s.meta.version >= uint32(r) }
 

@@ -57,6 +57,7 @@ var knownFields = [FormatVersion + 1]uint64{
 	11: fieldHoldEnd<<1 - 1,
 	12: fieldHoldEnd<<1 - 1,
 	13: fieldHoldEnd<<1 - 1,
+	14: fieldHoldEnd<<1 - 1,
 }
 
 // searchedFlag is stored with the kind. It means that issued_at is followed by the log time up to

@@ -101,9 +101,9 @@ func (k Kind) String() string {
 // docs/internals/proposal.md marks with it. Version 4 names the callers of operations. Version 5
 // adds refunds, version 6 opening balances, version 7 merges and labels, version 8 the ends of
 // holds, version 10 charges, version 11 suspensions, version 12 grants that are opening
-// balances, and version 13 the terms of safe defaults. A cluster version that adds no field writes
-// the format of its predecessor.
-const FormatVersion = 13
+// balances, version 13 the terms of safe defaults, and version 14 further terms. A cluster version
+// that adds no field writes the format of its predecessor.
+const FormatVersion = 14
 
 // Cluster versions. The changelog says what each of them brings.
 const (

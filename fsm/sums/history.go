@@ -60,6 +60,7 @@ func (s *Store) History(ctx context.Context, q HistoryQuery) (_ History, err err
 		view: v, account: &a, query: q, calendar: calendar{zone: q.Zone}, groups: map[groupKey]int{},
 		references: ReferencesIn(v.codes.reader, v.Beginning.Sequence, func() error { return v.step(journalCost) }),
 	}
+	h.references.hidesJobs = true
 	if err := h.fill(); err != nil {
 		return History{}, err
 	}

@@ -17,6 +17,8 @@ type References struct {
 	expired uint64
 	goOn    func() error
 	holds   map[string]string // by the hold's id
+	// hidesJobs leaves out the references that only repeat the id of a hold.
+	hidesJobs bool
 }
 
 // ReferencesIn returns References that read earlier entries with reader. expired is the newest
@@ -31,6 +33,8 @@ func (f *References) Of(e *format.Entry) (string, error) {
 	switch {
 	case e.Kind == format.EntryReversal:
 		return f.ofEarlier(e.Original)
+	case f.hidesJobs && e.HasJobAsReference():
+		return "", nil
 	case len(e.Reference) > 0:
 		return string(e.Reference), nil
 	case e.Hold != nil:

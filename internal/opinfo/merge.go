@@ -106,11 +106,17 @@ func AllowanceAsSent(p *ballastv1.SetAllowance) *ballastv1.SetAllowance {
 	return &ballastv1.SetAllowance{Account: p.GetAccount(), Name: p.Name, Off: true, Prorate: p.Prorate}
 }
 
-// PolicyAsSent does the same for a top-up policy. A read names its source even if that is the
+// EndsObstacle reports whether a request ends something that holds top-ups back. It then needs no
+// terms.
+func EndsObstacle(p *ballastv1.SetTopUpPolicy) bool {
+	return p.GetResume() || p.GetRetryCard() || p.GetCollectDebt()
+}
+
+// PolicyAsSent is AllowanceAsSent for a top-up policy. A read names its source even if that is the
 // ledger's own account.
 func PolicyAsSent(p *ballastv1.SetTopUpPolicy) *ballastv1.SetTopUpPolicy {
 	source := p.GetSourceAccount()
-	switch wasRead := p.GetThreshold() > 0 && source != "" && !p.GetResume() && !p.GetMerge(); {
+	switch wasRead := p.GetThreshold() > 0 && source != "" && !EndsObstacle(p) && !p.GetMerge(); {
 	case p.GetOff() && wasRead:
 		return &ballastv1.SetTopUpPolicy{Account: p.GetAccount(), Off: true}
 	case !strings.HasPrefix(source, "@") || !strings.HasSuffix(source, "/credits"):

@@ -456,6 +456,10 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 			"which takes at least {available} each",
 		Remedy: "Top up by more, lower [threshold], or state a limit with [count_cap] or [sum_cap]",
 	},
+	ballastv1.ResultCode_RESULT_CODE_FINAL_DECLINE: {
+		Cause:  "the top-ups of account {account} are not paused, but its card has had a final decline, which resuming does not end",
+		Remedy: "Ask the customer for another card. If her bank has cleared this one, make a new operation with [retry_card]",
+	},
 	ballastv1.ResultCode_RESULT_CODE_TOP_UP_OPEN: {
 		Cause: "account {account} has an open top-up: a card may have been charged", Once: "it is settled",
 	},

@@ -12,7 +12,9 @@ import (
 //
 // The table has only what is newer than feature.OldestServed, by the names of the message and the
 // field. It leaves out fields that only pass a guard which an older leader lacks.
-var since = map[protoreflect.Name]map[protoreflect.Name]uint32{}
+var since = map[protoreflect.Name]map[protoreflect.Name]uint32{
+	"SetTopUpPolicy": {"retry_card": 14, "collect_debt": 14},
+}
 
 // Need is the cluster version that a request needs, and the path of the field that needs it. The
 // zero value means that every leader either understands the request or refuses it.

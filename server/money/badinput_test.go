@@ -129,6 +129,7 @@ var badFields = map[string][]any{
 	"Reverse.made_by": Anything, "Chargeback.made_by": {"beside a payment's id"},
 	"Transfer.spend_grants": Anything, "TransferUpTo.spend_grants": Anything, "CaptureHold.spend_grants": Anything,
 	"SetLowBalance.ignore_holds": Anything, "SetTopUpPolicy.ignore_holds": Anything, "SetTopUpPolicy.resume": Anything,
+	"SetTopUpPolicy.retry_card": Anything, "SetTopUpPolicy.collect_debt": Anything,
 	"SetTopUpPolicy.price":    {int64(0), int64(-1), int64(4)},        // together with a source
 	"SetTopUpPolicy.currency": {"USD"}, "LeaseTopUp.priced": Anything, // a currency needs a price
 	"TopUpOffer.amount": Anything, "TopUpOffer.price": Anything, "TopUpOffer.currency": Anything, // they are only compared

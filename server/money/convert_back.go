@@ -162,7 +162,7 @@ func fillCredit(p *ballastv1.Operation, o *format.Operation, t *format.Terms) {
 		}, account, string(o.Debit))
 		policy.IgnoreHolds = t.IgnoreHolds
 		policy.ExpiresIn = t.Lifetime
-		policy.Resume = t.Resume
+		policy.Resume, policy.RetryCard, policy.CollectDebt = t.Resume, unlessZero(t.RetryCard), unlessZero(t.CollectDebt)
 		policy.Merge, policy.Remove = mergeProto(policy, t.Keep)
 		fillPolicyPrice(policy, t)
 		p.Kind = &ballastv1.Operation_SetTopUpPolicy{SetTopUpPolicy: policy}

@@ -193,6 +193,7 @@ func fillExtension(p *ballastv1.Entry, e *fsm.StatementEntry) {
 	p.Chargeback, p.Disputed, p.ReversesPayout = chargebackProto(x.Chargeback), unlessZero(x.Disputed), unlessZero(x.OfPayout)
 	p.OpeningBalance, p.OtherDebt = unlessZero(x.OpeningBalance), unlessZero(x.OtherDebt)
 	p.PausesTopUps = unlessZero(x.PausesTopUps)
+	p.ChargedHold = unlessZero(x.ChargedHold)
 	fillCaps(p, e)
 	t := x.Terms
 	if t == nil {
@@ -218,6 +219,7 @@ func fillExtension(p *ballastv1.Entry, e *fsm.StatementEntry) {
 	if p.TopUpPolicy != nil {
 		p.TopUpPolicy.IgnoreHolds, p.TopUpPolicy.ExpiresIn = t.IgnoreHolds, t.Lifetime
 		p.TopUpPolicy.Resume = t.Resume
+		p.TopUpPolicy.RetryCard, p.TopUpPolicy.CollectDebt = unlessZero(t.RetryCard), unlessZero(t.CollectDebt)
 		fillPolicyPrice(p.TopUpPolicy, t)
 	}
 	if p.TopUp != nil {

@@ -236,7 +236,7 @@ func (r *operationReader) setTopUpPolicy(p *ballastv1.SetTopUpPolicy) error {
 		RoundTo: p.GetRoundTo(), Payment: r.bytes(p.GetPaymentReference()),
 	}
 	r.terms.IgnoreHolds, r.terms.Lifetime = p.GetIgnoreHolds(), p.GetExpiresIn()
-	r.terms.Resume = p.GetResume()
+	r.terms.Resume, r.terms.RetryCard, r.terms.CollectDebt = p.GetResume(), p.GetRetryCard(), p.GetCollectDebt()
 	hasPrice := p != nil && p.Price != nil
 	if hasPrice && p.GetPrice() <= 0 { // a price that came out as 0 must not charge the card the amount
 		return &format.FieldError{Field: "price", Problem: "want more than 0. To remove the price, name it in remove"}

@@ -169,6 +169,7 @@ func policyResponse(p *ledger.TopUpPolicy) *ballastv1.GetTopUpPolicyResponse {
 		Declines: p.Declines, RestsUntil: p.RestsUntil, LooksAt: max(p.LooksAt, p.CappedUntil),
 		Counted: p.CountCap.Counted, Summed: p.SumCap.Counted, Paused: p.Paused, PausedAt: unlessZero(p.PausedAt),
 		PausedBy: unlessZero(p.PausedBy), FinalDecline: unlessZero(p.FinalDecline), DeclineReason: unlessZero(p.DeclineReason),
+		Obstacles: obstacleNames(p.Obstacles),
 	}
 	if p.FinalDecline { // no try follows the wait
 		r.RestsUntil, r.LooksAt = 0, 0

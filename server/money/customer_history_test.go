@@ -14,6 +14,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/fsm/sums"
+	"github.com/ballastdb/ballast/internal/opid"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/servertest"
 	"github.com/ballastdb/ballast/server/servertest/fakes"
@@ -382,4 +383,26 @@ func TestHistoryRefusesBadRequests(t *testing.T) {
 	_, err := r.customers.ListHistory(fakes.Context(t), &ballastv1.ListHistoryRequest{Account: "nobody"})
 	servertest.WantFailure(t, err, codes.NotFound, "nobody")
 	r.historyPage(t, &ballastv1.ListHistoryRequest{Account: "ann", PageToken: after(1), Timezone: "UTC"})
+}
+
+func TestHistoryShowsNoHoldAsAReference(t *testing.T) {
+	long := strings.Repeat("x", format.MaxIDLen) // the id of its charge is a hash
+	for _, version := range []uint32{format.Version13, fsm.SupportedVersion} {
+		r := newReporting(t, sums.Config{})
+		r.RaiseVersion(t, version)
+		r.Open(t, "ann")
+		r.Now = time.Date(2027, time.March, 8, 12, 0, 0, 0, time.UTC)
+		charge := func(hold string) *ballastv1.Operation {
+			return fakes.Op(opid.ChargeOf(hold), &ballastv1.Charge{Account: "ann", Amount: 10, Hold: hold})
+		}
+		r.apply(t, charge("gpu-7-job-1"), charge(long), withReference("run-1", charge("gpu-7-job-2")),
+			fakes.Op("undo", &ballastv1.Refund{Charge: opid.ChargeOf("gpu-7-job-1")}))
+		r.wantHistory(t, "ann", "", "03-08 charge -20 in 2", "03-08 charge -10 of run-1", "03-08 refund 10")
+	}
+}
+
+func TestHistoryShowsAReferenceThatIsAlsoTheIDOfTheHold(t *testing.T) {
+	r := newCustomers(t, sums.Config{})
+	r.apply(t, withReference("job", fakes.Op(opid.ChargeOf("job"), &ballastv1.Charge{Account: "ann", Amount: 10, Hold: "job"})))
+	r.wantHistory(t, "ann", "", "03-08 charge -10 of job")
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/commit"
@@ -108,11 +109,19 @@ func effectOf(e *format.Entry) *ballastv1.Effect {
 	return nil
 }
 
+func obstacleNames(set ledger.ObstacleSet) (names []string) {
+	for _, o := range set.List() {
+		names = append(names, opinfo.ObstacleName(ballastv1.TopUpObstacle(o)))
+	}
+	return names
+}
+
 func effectProto(v *format.Effect) *ballastv1.Effect {
 	p := &ballastv1.Effect{
 		Unchanged: v.Unchanged, OwedAgain: unlessZero(v.OwedAgain), NextGrantAt: unlessZero(v.NextGrant), Expired: unlessZero(v.Expired),
 		Removed: v.Removed, Paused: unlessZero(v.Policy.Paused), RestsUntil: unlessZero(v.Policy.RestsUntil),
-		HeldBack: unlessZero(opinfo.ObstacleName(ballastv1.TopUpObstacle(v.Policy.HeldBack))),
+		HeldBack:  unlessZero(opinfo.ObstacleName(ballastv1.TopUpObstacle(v.Policy.HeldBack))),
+		Obstacles: obstacleNames(ledger.ObstacleSet(v.Policy.Obstacles)),
 	}
 	if ballastv1.TopUpObstacle(v.Policy.HeldBack) == ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_FINAL_DECLINE { // no try follows the wait
 		p.RestsUntil = nil

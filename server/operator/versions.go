@@ -43,13 +43,20 @@ func (o *Service) RaiseClusterVersion(
 	if failure := everyVoterSearches(apply, before, wanted); failure != nil {
 		return nil, failure
 	}
+	answer := &ballastv1.RaiseClusterVersionResponse{Before: before, Version: wanted}
+	if before < proposal.Version14 && wanted >= proposal.Version14 {
+		if failure := o.checkDebtLimits(before, r.GetKeepDebtLimits()); failure != nil {
+			return nil, failure
+		}
+		answer.OwnDebtLimits, answer.LimitedTopUps = o.reviewAccounts()
+	}
 	if wanted > before {
 		if err := o.cfg.Commands.RaiseVersion(c.ctx, wanted); err != nil {
 			return nil, outcome.WithLeader(err, o.leader)
 		}
 		o.cfg.Logger.Info("the cluster version is raised", "from", before, "to", wanted)
 	}
-	return &ballastv1.RaiseClusterVersionResponse{Before: before, Version: wanted}, nil
+	return answer, nil
 }
 
 // memberVersion is what is known about a member's program.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/fsm"
+	"github.com/ballastdb/ballast/fsm/format"
 )
 
 // isBelowFloor asks the list of releases instead of the product, so a release that does not raise
@@ -29,6 +30,12 @@ func (b book) checkRaise(compare func()) {
 	credit := b.stamped("credit", stored["credit_account"], "1", "--id", "across-the-raise")
 	if b.release.isBelowFloor() {
 		b.checkNotDone(credit)
+	}
+	if b.release.clusterVersion < format.Version13 { // nobody has stated its ledgers' limits
+		_, err := b.try("cluster", "raise-version", "--timeout", "1m")
+		if !strings.Contains(fmt.Sprint(err), "--keep-debt-limit") {
+			t.Errorf("a raise without a choice about the debt limits: %v", err)
+		}
 	}
 	b.raise()
 	compare()
@@ -53,10 +60,15 @@ func (b book) checkNotDone(write []string) {
 	}
 }
 
-// raise raises the cluster version to the newest.
+// raise raises the cluster version to the newest. It keeps the debt limits, so that the ledgers
+// still read as their release has stored them.
 func (b book) raise() {
 	b.t.Helper()
-	b.until("the cluster version is raised", "cluster", "raise-version")
+	command := []string{"cluster", "raise-version"}
+	for _, ledger := range csvRows(b.t, b.run("ledger", "list", "-o", "csv"))[1:] {
+		command = append(command, "--keep-debt-limit", ledger[0])
+	}
+	b.until("the cluster version is raised", command...)
 	b.checkStatus(object{"cluster_version": float64(fsm.SupportedVersion)})
 }
 

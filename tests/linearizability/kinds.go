@@ -128,6 +128,9 @@ var kinds = []struct {
 		if d.chance(20) {
 			return &ballastv1.SetTopUpPolicy{Account: d.roots[2], Resume: true}
 		}
+		if d.chance(20) {
+			return &ballastv1.SetTopUpPolicy{Account: d.roots[2], RetryCard: new(true), CollectDebt: sometimes(d, 50, new(true))}
+		}
 		p := &ballastv1.SetTopUpPolicy{
 			Account: d.roots[2], Threshold: 30 * d.amount(), Amount: 30, BackOff: int64(time.Second), KeyLifetime: int64(time.Hour),
 			Replace:  d.replace(),

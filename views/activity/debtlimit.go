@@ -4,7 +4,7 @@ import ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 
 // DebtLimitOf returns the debt limit that binds an account, or nil if it has none.
 func DebtLimitOf(a *ballastv1.Account) *int64 {
-	if a == nil || a.GetNoDebtLimit() || a.GetSystem() || a.GetParent() != "" {
+	if a == nil || a.GetNoDebtLimit() || a.GetSystem() {
 		return nil
 	}
 	return new(a.GetDebtLimit())

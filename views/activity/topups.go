@@ -1,6 +1,11 @@
 package activity
 
-import ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+import (
+	"slices"
+
+	"github.com/ballastdb/ballast/internal/opinfo"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
 
 // TopUp is a top-up in a record, an entry or a preview, or the policy that makes it.
 type TopUp interface {
@@ -54,4 +59,16 @@ const CardTestCause = "five top-ups were declined within 24 hours, counting all 
 // decline. Only the guard against testing one card after another makes it do so.
 func WaitsAfterCardTests(r *ballastv1.GetTopUpPolicyResponse) bool {
 	return r.GetRestsUntil() != 0 && r.GetDeclines() == 0
+}
+
+// FurtherObstacles returns the lasting obstacles of a policy's top-ups that neither held_back nor a
+// field of their own names.
+func FurtherObstacles(r *ballastv1.GetTopUpPolicyResponse) []ballastv1.TopUpObstacle {
+	all := []ballastv1.TopUpObstacle{
+		ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_SOURCE, ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_DEBT,
+		ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_FROZEN,
+	}
+	return slices.DeleteFunc(all, func(o ballastv1.TopUpObstacle) bool {
+		return o == r.GetHeldBack() || !slices.Contains(r.GetObstacles(), opinfo.ObstacleName(o))
+	})
 }

@@ -47,6 +47,10 @@ func KindInWords(e *ballastv1.Entry) string {
 		return "allowance ended"
 	case e.GetTopUpPolicy().GetResume():
 		return "top-ups resumed"
+	case e.GetTopUpPolicy().GetRetryCard():
+		return "final decline ended"
+	case e.GetTopUpPolicy().GetCollectDebt():
+		return "top-ups may pay the debt"
 	case e.GetTopUpPolicy().GetOff():
 		return "top-up policy removed"
 	case endedUncharged(e):

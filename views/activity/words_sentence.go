@@ -259,11 +259,15 @@ func (s Style) changeOfHold(e *ballastv1.Entry) string {
 
 func (s Style) changeOfPolicy(e *ballastv1.Entry) string {
 	p, account, scale := e.GetTopUpPolicy(), ShellWord(e.GetCreditAccount()), e.GetScale()
+	var ended string
+	if p.GetRetryCard() {
+		ended = ", final decline ended"
+	}
 	if p.GetOff() && p.GetResume() {
-		return "the top-ups of account " + account + " are resumed, and stay off"
+		return "the top-ups of account " + account + " are resumed, and stay off" + ended
 	}
 	if p.GetOff() {
-		return "account " + account + " is not topped up"
+		return "account " + account + " is not topped up" + ended
 	}
 	much := "by " + s.TopUp(p, scale)
 	if p.GetTarget() != 0 {
@@ -273,7 +277,10 @@ func (s Style) changeOfPolicy(e *ballastv1.Entry) string {
 	if p.GetResume() {
 		text += ", top-ups resumed"
 	}
-	return text
+	if p.GetCollectDebt() {
+		text += ", top-ups may pay the debt"
+	}
+	return text + ended
 }
 
 func (s Style) changeOfTopUp(e *ballastv1.Entry) string {

@@ -147,7 +147,7 @@ func ofPolicy(r *ballastv1.GetTopUpPolicyResponse, money func(int64) string) []t
 		{"rounding", when(p.GetRoundTo(), money(p.GetRoundTo()))},
 		{"count", when(count, fmt.Sprint(count.GetLimit(), "/", duration(count.GetWindow())))},
 		{"sum", when(sum, money(sum.GetLimit())+"/"+duration(sum.GetWindow()))},
-		{"payment", when(p.GetPaymentReference(), strconv.Quote(p.GetPaymentReference()))},
+		{"payment", when(p.GetPaymentReference(), strconv.Quote(p.GetPaymentReference())+when(r.GetFinalDecline(), " (final decline)"))},
 		{"source", when(!activity.IsSystem(p.GetSourceAccount()), p.GetSourceAccount())},
 		{"expiry", duration(p.GetExpiresIn())},
 		{"back-off", duration(p.GetBackOff())},

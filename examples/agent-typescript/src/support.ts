@@ -1,5 +1,5 @@
 // What only your staff and your processor's webhooks may do. No route of a customer leads here.
-import { type Ballast, ExceedsPaymentError, UnknownTopUpError } from "ballastdb";
+import { type Ballast, ExceedsPaymentError, FinalDeclineError, UnknownTopUpError } from "ballastdb";
 import { stopPlan } from "./plan.ts";
 
 /** Refuses new runs, stops the plan, and charges no card. Steps that are running are still charged. */
@@ -27,6 +27,7 @@ export async function bookDispute(ballast: Ballast, payment: string) {
 export async function resume(ballast: Ballast, customer: string) {
   await ballast.setLabels(customer, { remove: ["disputed"] });
   await ballast.setTopUpPolicy(customer, { resume: true }).catch((error: unknown) => {
-    if (!(error instanceof UnknownTopUpError)) throw error; // auto-recharge is off, and not paused
+    // Auto-recharge is not paused. It is off, or it needs another card.
+    if (!(error instanceof UnknownTopUpError || error instanceof FinalDeclineError)) throw error;
   });
 }

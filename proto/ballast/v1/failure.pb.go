@@ -114,6 +114,8 @@ const (
 	// One operation of the request is about a hold that has ended, and the members are still building
 	// their index of such holds. Retry each operation alone, so that the others do not wait.
 	Reason_REASON_INDEX_BUILDING Reason = 15
+	// The cluster version was not raised, because the operator must first keep or remove debt limits.
+	Reason_REASON_DEBT_LIMITS_IN_DOUBT Reason = 16
 )
 
 // Enum value maps for Reason.
@@ -132,21 +134,23 @@ var (
 		13: "REASON_READ_TOO_LONG",
 		14: "REASON_PANIC",
 		15: "REASON_INDEX_BUILDING",
+		16: "REASON_DEBT_LIMITS_IN_DOUBT",
 	}
 	Reason_value = map[string]int32{
-		"REASON_UNSPECIFIED":     0,
-		"REASON_DISK_LOW":        1,
-		"REASON_OTHER_HISTORY":   2,
-		"REASON_NOT_LEADER":      3,
-		"REASON_HISTORY_EXPIRED": 4,
-		"REASON_MEMBER_LEADS":    5,
-		"REASON_MEMORY_LOW":      6,
-		"REASON_UNKNOWN_CODE":    7,
-		"REASON_UNKNOWN_ACCOUNT": 8,
-		"REASON_WORKERS_WAIT":    12,
-		"REASON_READ_TOO_LONG":   13,
-		"REASON_PANIC":           14,
-		"REASON_INDEX_BUILDING":  15,
+		"REASON_UNSPECIFIED":          0,
+		"REASON_DISK_LOW":             1,
+		"REASON_OTHER_HISTORY":        2,
+		"REASON_NOT_LEADER":           3,
+		"REASON_HISTORY_EXPIRED":      4,
+		"REASON_MEMBER_LEADS":         5,
+		"REASON_MEMORY_LOW":           6,
+		"REASON_UNKNOWN_CODE":         7,
+		"REASON_UNKNOWN_ACCOUNT":      8,
+		"REASON_WORKERS_WAIT":         12,
+		"REASON_READ_TOO_LONG":        13,
+		"REASON_PANIC":                14,
+		"REASON_INDEX_BUILDING":       15,
+		"REASON_DEBT_LIMITS_IN_DOUBT": 16,
 	}
 )
 
@@ -346,7 +350,7 @@ const file_ballast_v1_failure_proto_rawDesc = "" +
 	"\aOutcome\x12\x17\n" +
 	"\x13OUTCOME_UNSPECIFIED\x10\x00\x12\x14\n" +
 	"\x10OUTCOME_NOT_DONE\x10\x01\x12\x13\n" +
-	"\x0fOUTCOME_UNKNOWN\x10\x02*\xc7\x02\n" +
+	"\x0fOUTCOME_UNKNOWN\x10\x02*\xe8\x02\n" +
 	"\x06Reason\x12\x16\n" +
 	"\x12REASON_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fREASON_DISK_LOW\x10\x01\x12\x18\n" +
@@ -360,7 +364,8 @@ const file_ballast_v1_failure_proto_rawDesc = "" +
 	"\x13REASON_WORKERS_WAIT\x10\f\x12\x18\n" +
 	"\x14REASON_READ_TOO_LONG\x10\r\x12\x10\n" +
 	"\fREASON_PANIC\x10\x0e\x12\x19\n" +
-	"\x15REASON_INDEX_BUILDING\x10\x0fB9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
+	"\x15REASON_INDEX_BUILDING\x10\x0f\x12\x1f\n" +
+	"\x1bREASON_DEBT_LIMITS_IN_DOUBT\x10\x10B9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
 
 var (
 	file_ballast_v1_failure_proto_rawDescOnce sync.Once

@@ -591,8 +591,8 @@ const (
 	// This counts right after PAUSED.
 	TopUpObstacle_TOP_UP_OBSTACLE_SOURCE TopUpObstacle = 9
 	// `available` is further below 0 than three top-ups would pay, and than the account's own debt
-	// limit allows. Once the debt is smaller, the next attempt to spend creates a top-up. This counts
-	// right after SOURCE.
+	// limit allows. `collect_debt` ends the wait. Once the debt is smaller, so does the next attempt to
+	// spend. This counts right after SOURCE.
 	TopUpObstacle_TOP_UP_OBSTACLE_DEBT TopUpObstacle = 10
 	// The policy's card has had a final decline. This counts right after PAUSED, and before SOURCE.
 	TopUpObstacle_TOP_UP_OBSTACLE_FINAL_DECLINE TopUpObstacle = 11
@@ -1265,7 +1265,8 @@ type Account struct {
 	// How much of `available` is in grants, minor units.
 	Granted int64 `protobuf:"varint,18,opt,name=granted,proto3" json:"granted,omitempty"`
 	// How far a charge or an overrun may take `available` below 0, minor units: its own limit, or
-	// else its ledger's. With `no_debt_limit` it is 0, and binds only debits and captures.
+	// else its ledger's. With `no_debt_limit` it is 0, and binds only debits and captures. An account
+	// with a parent shows the limit that binds its root.
 	DebtLimit int64 `protobuf:"varint,19,opt,name=debt_limit,json=debtLimit,proto3" json:"debt_limit,omitempty"`
 	// The account whose money this one spends. If it is set, `posted` and `held` are 0, and
 	// `available` is what the account could spend now, under the caps and freezes of every level.
@@ -2316,7 +2317,10 @@ type Entry struct {
 	HeldBack *TopUpHeldBack `protobuf:"bytes,81,opt,name=held_back,json=heldBack,proto3" json:"held_back,omitempty"`
 	// Present and true if this chargeback or refund has paused the account's top-ups. Absent in an
 	// entry that is older than cluster version 13.
-	PausesTopUps  *bool `protobuf:"varint,82,opt,name=pauses_top_ups,json=pausesTopUps,proto3,oneof" json:"pauses_top_ups,omitempty"`
+	PausesTopUps *bool `protobuf:"varint,82,opt,name=pauses_top_ups,json=pausesTopUps,proto3,oneof" json:"pauses_top_ups,omitempty"`
+	// The debit of a charge whose hold was not open: the id of that hold. Before cluster version 14, it
+	// is absent, and such a debit has that id as its reference unless the caller gave one.
+	ChargedHold   *string `protobuf:"bytes,83,opt,name=charged_hold,json=chargedHold,proto3,oneof" json:"charged_hold,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2741,6 +2745,13 @@ func (x *Entry) GetPausesTopUps() bool {
 		return *x.PausesTopUps
 	}
 	return false
+}
+
+func (x *Entry) GetChargedHold() string {
+	if x != nil && x.ChargedHold != nil {
+		return *x.ChargedHold
+	}
+	return ""
 }
 
 // LabelKeys says which labels an operation has changed. Read the account for their values.
@@ -3199,7 +3210,7 @@ type TopUpChange struct {
 	Price *int64 `protobuf:"varint,9,opt,name=price,proto3,oneof" json:"price,omitempty"`
 	// The currency of `price`, which has its decimals. Absent: the ledger's asset.
 	Currency *string `protobuf:"bytes,10,opt,name=currency,proto3,oneof" json:"currency,omitempty"`
-	// The decline is final: this card is not tried again, unless the policy is resumed.
+	// The decline is final: this card is not tried again, unless the policy is set with `retry_card`.
 	Final *bool `protobuf:"varint,11,opt,name=final,proto3,oneof" json:"final,omitempty"`
 	// Why it was declined, in the worker's words. Absent: the worker gave no reason.
 	Reason        *string `protobuf:"bytes,12,opt,name=reason,proto3,oneof" json:"reason,omitempty"`
@@ -5159,11 +5170,14 @@ type GetTopUpPolicyResponse struct {
 	// before cluster version 12.
 	PausedBy *string `protobuf:"bytes,15,opt,name=paused_by,json=pausedBy,proto3,oneof" json:"paused_by,omitempty"`
 	// The policy's card has had a final decline. No top-up opens until the card changes, or the policy
-	// is resumed.
+	// is set with `retry_card`.
 	FinalDecline *bool `protobuf:"varint,16,opt,name=final_decline,json=finalDecline,proto3,oneof" json:"final_decline,omitempty"`
 	// The reason for the account's last decline. Absent if it had none, if it was that of another
-	// card, or if a success or a resume has followed.
+	// card, or if a success has followed, or the card may be tried afresh.
 	DeclineReason *string `protobuf:"bytes,17,opt,name=decline_reason,json=declineReason,proto3,oneof" json:"decline_reason,omitempty"`
+	// Every obstacle that waiting does not end, even while the account is not below its threshold:
+	// "paused", "final_decline", "source", "debt" and "frozen". These are names of TopUpObstacle.
+	Obstacles     []string `protobuf:"bytes,18,rep,name=obstacles,proto3" json:"obstacles,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5315,6 +5329,13 @@ func (x *GetTopUpPolicyResponse) GetDeclineReason() string {
 		return *x.DeclineReason
 	}
 	return ""
+}
+
+func (x *GetTopUpPolicyResponse) GetObstacles() []string {
+	if x != nil {
+		return x.Obstacles
+	}
+	return nil
 }
 
 // ListLedgersRequest asks for all ledgers, or for one.
@@ -6318,7 +6339,7 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\fTotalBalance\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12\x14\n" +
 	"\x05scale\x18\x02 \x01(\rR\x05scale\x12\x16\n" +
-	"\x06posted\x18\x03 \x01(\x03R\x06posted\"\x96\x13\n" +
+	"\x06posted\x18\x03 \x01(\x03R\x06posted\"\xcf\x13\n" +
 	"\x05Entry\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x19\n" +
 	"\blog_time\x18\x02 \x01(\x03R\alogTime\x12)\n" +
@@ -6384,7 +6405,8 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\tuncharged\x18P \x01(\x03H\tR\tuncharged\x88\x01\x01\x126\n" +
 	"\theld_back\x18Q \x01(\v2\x19.ballast.v1.TopUpHeldBackR\bheldBack\x12)\n" +
 	"\x0epauses_top_ups\x18R \x01(\bH\n" +
-	"R\fpausesTopUps\x88\x01\x01B\v\n" +
+	"R\fpausesTopUps\x88\x01\x01\x12&\n" +
+	"\fcharged_hold\x18S \x01(\tH\vR\vchargedHold\x88\x01\x01B\v\n" +
 	"\t_disputedB\x12\n" +
 	"\x10_reverses_payoutB\x13\n" +
 	"\x11_debit_restrictedB\x14\n" +
@@ -6396,7 +6418,8 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\v_other_debtB\f\n" +
 	"\n" +
 	"_unchargedB\x11\n" +
-	"\x0f_pauses_top_ups\"7\n" +
+	"\x0f_pauses_top_upsB\x0f\n" +
+	"\r_charged_hold\"7\n" +
 	"\tLabelKeys\x12\x10\n" +
 	"\x03set\x18\x01 \x03(\tR\x03set\x12\x18\n" +
 	"\aremoved\x18\x02 \x03(\tR\aremoved\"\xa4\x01\n" +
@@ -6596,7 +6619,7 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\x05state\x18\x03 \x01(\v2\x15.ballast.v1.ReadStateR\x05state\"l\n" +
 	"\x15GetTopUpPolicyRequest\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x129\n" +
-	"\vconsistency\x18\x02 \x01(\x0e2\x17.ballast.v1.ConsistencyR\vconsistency\"\xa3\x05\n" +
+	"\vconsistency\x18\x02 \x01(\x0e2\x17.ballast.v1.ConsistencyR\vconsistency\"\xc1\x05\n" +
 	"\x16GetTopUpPolicyResponse\x122\n" +
 	"\x06policy\x18\x01 \x01(\v2\x1a.ballast.v1.SetTopUpPolicyR\x06policy\x12\x16\n" +
 	"\x06ledger\x18\x02 \x01(\tR\x06ledger\x12\x14\n" +
@@ -6616,7 +6639,8 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\tpaused_at\x18\x0e \x01(\x03H\x01R\bpausedAt\x88\x01\x01\x12 \n" +
 	"\tpaused_by\x18\x0f \x01(\tH\x02R\bpausedBy\x88\x01\x01\x12(\n" +
 	"\rfinal_decline\x18\x10 \x01(\bH\x03R\ffinalDecline\x88\x01\x01\x12*\n" +
-	"\x0edecline_reason\x18\x11 \x01(\tH\x04R\rdeclineReason\x88\x01\x01B\f\n" +
+	"\x0edecline_reason\x18\x11 \x01(\tH\x04R\rdeclineReason\x88\x01\x01\x12\x1c\n" +
+	"\tobstacles\x18\x12 \x03(\tR\tobstaclesB\f\n" +
 	"\n" +
 	"_held_backB\f\n" +
 	"\n" +

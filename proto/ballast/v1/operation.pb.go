@@ -244,6 +244,8 @@ const (
 	ResultCode_RESULT_CODE_TOP_UP_TOO_SMALL ResultCode = 70
 	// An allowance is an opening balance, and the account has or had an allowance with that name.
 	ResultCode_RESULT_CODE_ALLOWANCE_EXISTS ResultCode = 71
+	// The top-up policy to resume is not paused, and its card has had a final decline.
+	ResultCode_RESULT_CODE_FINAL_DECLINE ResultCode = 72
 )
 
 // Enum value maps for ResultCode.
@@ -321,6 +323,7 @@ var (
 		69: "RESULT_CODE_PART_OF_GROUP",
 		70: "RESULT_CODE_TOP_UP_TOO_SMALL",
 		71: "RESULT_CODE_ALLOWANCE_EXISTS",
+		72: "RESULT_CODE_FINAL_DECLINE",
 	}
 	ResultCode_value = map[string]int32{
 		"RESULT_CODE_UNSPECIFIED":          0,
@@ -395,6 +398,7 @@ var (
 		"RESULT_CODE_PART_OF_GROUP":        69,
 		"RESULT_CODE_TOP_UP_TOO_SMALL":     70,
 		"RESULT_CODE_ALLOWANCE_EXISTS":     71,
+		"RESULT_CODE_FINAL_DECLINE":        72,
 	}
 )
 
@@ -2928,9 +2932,9 @@ type SetTopUpPolicy struct {
 	// Nanoseconds, in whole seconds, up to 100 years: each top-up buys a paid grant that lasts this
 	// long. 0: it credits the plain balance, or with a `price` buys a grant that never ends.
 	ExpiresIn int64 `protobuf:"varint,14,opt,name=expires_in,json=expiresIn,proto3" json:"expires_in,omitempty"`
-	// Ends a pause, a back-off and the final decline of the policy's card. With `account` alone it
-	// keeps the present terms, and a policy that is off stays off. Without it, a paused policy stays
-	// paused.
+	// Ends a pause and a back-off, but no final decline. If the card has had one and there is no pause,
+	// it is refused as FINAL_DECLINE. With `account` alone it keeps the present terms, and a policy that
+	// is off stays off. Without it, a paused policy stays paused.
 	Resume bool `protobuf:"varint,15,opt,name=resume,proto3" json:"resume,omitempty"`
 	// Keep the terms that you leave out. `amount` and `target` replace each other. If the account has
 	// no policy, `back_off` is 1 hour and `key_lifetime` 23 hours. If its policy is off, a merge is
@@ -2952,7 +2956,13 @@ type SetTopUpPolicy struct {
 	AsRead *TopUpOffer `protobuf:"bytes,20,opt,name=as_read,json=asRead,proto3" json:"as_read,omitempty"`
 	// Remove the terms that you leave out, except `price`. Not together with `merge`. This field is not
 	// content.
-	Replace       *bool `protobuf:"varint,21,opt,name=replace,proto3,oneof" json:"replace,omitempty"`
+	Replace *bool `protobuf:"varint,21,opt,name=replace,proto3,oneof" json:"replace,omitempty"`
+	// Ends the final decline of the policy's card and a back-off, but no pause. Like `resume`, it needs
+	// no terms.
+	RetryCard *bool `protobuf:"varint,22,opt,name=retry_card,json=retryCard,proto3,oneof" json:"retry_card,omitempty"`
+	// Lets top-ups pay what the account owes at this moment, however large that debt is. It allows no
+	// later debt, and ends no pause or wait. Like `resume`, it needs no terms.
+	CollectDebt   *bool `protobuf:"varint,23,opt,name=collect_debt,json=collectDebt,proto3,oneof" json:"collect_debt,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3130,6 +3140,20 @@ func (x *SetTopUpPolicy) GetAsRead() *TopUpOffer {
 func (x *SetTopUpPolicy) GetReplace() bool {
 	if x != nil && x.Replace != nil {
 		return *x.Replace
+	}
+	return false
+}
+
+func (x *SetTopUpPolicy) GetRetryCard() bool {
+	if x != nil && x.RetryCard != nil {
+		return *x.RetryCard
+	}
+	return false
+}
+
+func (x *SetTopUpPolicy) GetCollectDebt() bool {
+	if x != nil && x.CollectDebt != nil {
+		return *x.CollectDebt
 	}
 	return false
 }
@@ -3335,7 +3359,7 @@ type SettleTopUp struct {
 	// charging.
 	Lease uint32 `protobuf:"varint,3,opt,name=lease,proto3" json:"lease,omitempty"`
 	// Only with DECLINED: the card must not be tried again. No top-up opens until the policy has
-	// another card, or is resumed.
+	// another card, or is set with `retry_card`.
 	Final *bool `protobuf:"varint,4,opt,name=final,proto3,oneof" json:"final,omitempty"`
 	// Only with DECLINED: why, such as "stolen_card". Up to 64 bytes of UTF-8 without control
 	// characters.
@@ -4592,7 +4616,9 @@ type Effect struct {
 	// TopUpObstacle, such as "back_off". Absent if nothing holds it back.
 	HeldBack *string `protobuf:"bytes,10,opt,name=held_back,json=heldBack,proto3,oneof" json:"held_back,omitempty"`
 	// Sentences for people, about terms that were accepted but look like a mistake.
-	Warnings      []string `protobuf:"bytes,11,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	Warnings []string `protobuf:"bytes,11,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// After a change of a top-up policy: every obstacle that remains, as in a read of the policy.
+	Obstacles     []string `protobuf:"bytes,12,rep,name=obstacles,proto3" json:"obstacles,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4700,6 +4726,13 @@ func (x *Effect) GetHeldBack() string {
 func (x *Effect) GetWarnings() []string {
 	if x != nil {
 		return x.Warnings
+	}
+	return nil
+}
+
+func (x *Effect) GetObstacles() []string {
+	if x != nil {
+		return x.Obstacles
 	}
 	return nil
 }
@@ -5102,7 +5135,7 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\n" +
 	"ExtendHold\x12\x12\n" +
 	"\x04hold\x18\x01 \x01(\tR\x04hold\x12\x18\n" +
-	"\atimeout\x18\x02 \x01(\x03R\atimeout\"\xe4\x05\n" +
+	"\atimeout\x18\x02 \x01(\x03R\atimeout\"\xd0\x06\n" +
 	"\x0eSetTopUpPolicy\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x10\n" +
 	"\x03off\x18\x02 \x01(\bR\x03off\x12\x1c\n" +
@@ -5126,12 +5159,17 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\x05price\x18\x12 \x01(\x03H\x01R\x05price\x88\x01\x01\x12\x1f\n" +
 	"\bcurrency\x18\x13 \x01(\tH\x02R\bcurrency\x88\x01\x01\x12/\n" +
 	"\aas_read\x18\x14 \x01(\v2\x16.ballast.v1.TopUpOfferR\x06asRead\x12\x1d\n" +
-	"\areplace\x18\x15 \x01(\bH\x03R\areplace\x88\x01\x01B\b\n" +
+	"\areplace\x18\x15 \x01(\bH\x03R\areplace\x88\x01\x01\x12\"\n" +
+	"\n" +
+	"retry_card\x18\x16 \x01(\bH\x04R\tretryCard\x88\x01\x01\x12&\n" +
+	"\fcollect_debt\x18\x17 \x01(\bH\x05R\vcollectDebt\x88\x01\x01B\b\n" +
 	"\x06_mergeB\b\n" +
 	"\x06_priceB\v\n" +
 	"\t_currencyB\n" +
 	"\n" +
-	"\b_replace\"h\n" +
+	"\b_replaceB\r\n" +
+	"\v_retry_cardB\x0f\n" +
+	"\r_collect_debt\"h\n" +
 	"\n" +
 	"TopUpOffer\x12\x16\n" +
 	"\x06amount\x18\x01 \x01(\x03R\x06amount\x12\x14\n" +
@@ -5282,7 +5320,7 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\x12_next_allowance_atB\f\n" +
 	"\n" +
 	"_unchargedB\x0e\n" +
-	"\f_top_up_open\"\xd9\x03\n" +
+	"\f_top_up_open\"\xf7\x03\n" +
 	"\x06Effect\x122\n" +
 	"\achanges\x18\x01 \x03(\v2\x18.ballast.v1.CreditChangeR\achanges\x12\x1c\n" +
 	"\tunchanged\x18\x02 \x01(\bR\tunchanged\x12\x17\n" +
@@ -5297,7 +5335,8 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"restsUntil\x88\x01\x01\x12 \n" +
 	"\theld_back\x18\n" +
 	" \x01(\tH\x06R\bheldBack\x88\x01\x01\x12\x1a\n" +
-	"\bwarnings\x18\v \x03(\tR\bwarningsB\a\n" +
+	"\bwarnings\x18\v \x03(\tR\bwarnings\x12\x1c\n" +
+	"\tobstacles\x18\f \x03(\tR\tobstaclesB\a\n" +
 	"\x05_roomB\r\n" +
 	"\v_owed_againB\x10\n" +
 	"\x0e_next_grant_atB\n" +
@@ -5339,7 +5378,7 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\x1aTOP_UP_OUTCOME_UNSPECIFIED\x10\x00\x12\x1c\n" +
 	"\x18TOP_UP_OUTCOME_SUCCEEDED\x10\x01\x12\x1b\n" +
 	"\x17TOP_UP_OUTCOME_DECLINED\x10\x02\x12\x1a\n" +
-	"\x16TOP_UP_OUTCOME_UNKNOWN\x10\x03*\xd4\x11\n" +
+	"\x16TOP_UP_OUTCOME_UNKNOWN\x10\x03*\xf3\x11\n" +
 	"\n" +
 	"ResultCode\x12\x1b\n" +
 	"\x17RESULT_CODE_UNSPECIFIED\x10\x00\x12\x17\n" +
@@ -5414,7 +5453,8 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\x1bRESULT_CODE_FORFEITS_CREDIT\x10D\x12\x1d\n" +
 	"\x19RESULT_CODE_PART_OF_GROUP\x10E\x12 \n" +
 	"\x1cRESULT_CODE_TOP_UP_TOO_SMALL\x10F\x12 \n" +
-	"\x1cRESULT_CODE_ALLOWANCE_EXISTS\x10GB9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
+	"\x1cRESULT_CODE_ALLOWANCE_EXISTS\x10G\x12\x1d\n" +
+	"\x19RESULT_CODE_FINAL_DECLINE\x10HB9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
 
 var (
 	file_ballast_v1_operation_proto_rawDescOnce sync.Once

@@ -3429,9 +3429,12 @@ func (x *RemoveMemberResponse) GetIndex() uint64 {
 type RaiseClusterVersionRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The wanted version; 0: the newest that every member supports.
-	Version       uint32 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Version uint32 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
+	// The ledgers whose debt limit of 0 is meant. Ledgers from before version 13 got that limit without
+	// being asked, so the raise to version 14 is refused while any other ledger has it.
+	KeepDebtLimits []string `protobuf:"bytes,2,rep,name=keep_debt_limits,json=keepDebtLimits,proto3" json:"keep_debt_limits,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *RaiseClusterVersionRequest) Reset() {
@@ -3471,13 +3474,24 @@ func (x *RaiseClusterVersionRequest) GetVersion() uint32 {
 	return 0
 }
 
+func (x *RaiseClusterVersionRequest) GetKeepDebtLimits() []string {
+	if x != nil {
+		return x.KeepDebtLimits
+	}
+	return nil
+}
+
 // RaiseClusterVersionResponse has the versions before and after the call.
 type RaiseClusterVersionResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The version before the call.
 	Before uint32 `protobuf:"varint,1,opt,name=before,proto3" json:"before,omitempty"`
 	// The version after the call.
-	Version       uint32 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`
+	Version uint32 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`
+	// After the raise to version 14: the open accounts that state a debt limit of their own.
+	OwnDebtLimits *AccountNames `protobuf:"bytes,3,opt,name=own_debt_limits,json=ownDebtLimits,proto3" json:"own_debt_limits,omitempty"`
+	// After the raise to version 14: the accounts whose top-up policy had no limit, and got the default.
+	LimitedTopUps *AccountNames `protobuf:"bytes,4,opt,name=limited_top_ups,json=limitedTopUps,proto3" json:"limited_top_ups,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3526,6 +3540,75 @@ func (x *RaiseClusterVersionResponse) GetVersion() uint32 {
 	return 0
 }
 
+func (x *RaiseClusterVersionResponse) GetOwnDebtLimits() *AccountNames {
+	if x != nil {
+		return x.OwnDebtLimits
+	}
+	return nil
+}
+
+func (x *RaiseClusterVersionResponse) GetLimitedTopUps() *AccountNames {
+	if x != nil {
+		return x.LimitedTopUps
+	}
+	return nil
+}
+
+// AccountNames lists accounts.
+type AccountNames struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The ids of the first 10,000.
+	Ids []string `protobuf:"bytes,1,rep,name=ids,proto3" json:"ids,omitempty"`
+	// How many there are in all.
+	Count         uint64 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AccountNames) Reset() {
+	*x = AccountNames{}
+	mi := &file_ballast_v1_operator_proto_msgTypes[35]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AccountNames) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AccountNames) ProtoMessage() {}
+
+func (x *AccountNames) ProtoReflect() protoreflect.Message {
+	mi := &file_ballast_v1_operator_proto_msgTypes[35]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AccountNames.ProtoReflect.Descriptor instead.
+func (*AccountNames) Descriptor() ([]byte, []int) {
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{35}
+}
+
+func (x *AccountNames) GetIds() []string {
+	if x != nil {
+		return x.Ids
+	}
+	return nil
+}
+
+func (x *AccountNames) GetCount() uint64 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
 // TransferLeadershipRequest names the next leader.
 type TransferLeadershipRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3539,7 +3622,7 @@ type TransferLeadershipRequest struct {
 
 func (x *TransferLeadershipRequest) Reset() {
 	*x = TransferLeadershipRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[35]
+	mi := &file_ballast_v1_operator_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3551,7 +3634,7 @@ func (x *TransferLeadershipRequest) String() string {
 func (*TransferLeadershipRequest) ProtoMessage() {}
 
 func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[35]
+	mi := &file_ballast_v1_operator_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3564,7 +3647,7 @@ func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipRequest.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{35}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *TransferLeadershipRequest) GetName() string {
@@ -3592,7 +3675,7 @@ type TransferLeadershipResponse struct {
 
 func (x *TransferLeadershipResponse) Reset() {
 	*x = TransferLeadershipResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[36]
+	mi := &file_ballast_v1_operator_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3604,7 +3687,7 @@ func (x *TransferLeadershipResponse) String() string {
 func (*TransferLeadershipResponse) ProtoMessage() {}
 
 func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[36]
+	mi := &file_ballast_v1_operator_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3617,7 +3700,7 @@ func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipResponse.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{36}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *TransferLeadershipResponse) GetName() string {
@@ -3686,7 +3769,7 @@ type Settings struct {
 
 func (x *Settings) Reset() {
 	*x = Settings{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[37]
+	mi := &file_ballast_v1_operator_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3698,7 +3781,7 @@ func (x *Settings) String() string {
 func (*Settings) ProtoMessage() {}
 
 func (x *Settings) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[37]
+	mi := &file_ballast_v1_operator_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3711,7 +3794,7 @@ func (x *Settings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settings.ProtoReflect.Descriptor instead.
 func (*Settings) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{37}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Settings) GetIdWindow() *durationpb.Duration {
@@ -3841,7 +3924,7 @@ type TakeSnapshotRequest struct {
 
 func (x *TakeSnapshotRequest) Reset() {
 	*x = TakeSnapshotRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[38]
+	mi := &file_ballast_v1_operator_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3853,7 +3936,7 @@ func (x *TakeSnapshotRequest) String() string {
 func (*TakeSnapshotRequest) ProtoMessage() {}
 
 func (x *TakeSnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[38]
+	mi := &file_ballast_v1_operator_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3866,7 +3949,7 @@ func (x *TakeSnapshotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeSnapshotRequest.ProtoReflect.Descriptor instead.
 func (*TakeSnapshotRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{38}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *TakeSnapshotRequest) GetNotBefore() uint64 {
@@ -3894,7 +3977,7 @@ type TakeSnapshotResponse struct {
 
 func (x *TakeSnapshotResponse) Reset() {
 	*x = TakeSnapshotResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[39]
+	mi := &file_ballast_v1_operator_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3906,7 +3989,7 @@ func (x *TakeSnapshotResponse) String() string {
 func (*TakeSnapshotResponse) ProtoMessage() {}
 
 func (x *TakeSnapshotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[39]
+	mi := &file_ballast_v1_operator_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3919,7 +4002,7 @@ func (x *TakeSnapshotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeSnapshotResponse.ProtoReflect.Descriptor instead.
 func (*TakeSnapshotResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{39}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *TakeSnapshotResponse) GetIndex() uint64 {
@@ -3940,7 +4023,7 @@ type InspectSnapshotRequest struct {
 
 func (x *InspectSnapshotRequest) Reset() {
 	*x = InspectSnapshotRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[40]
+	mi := &file_ballast_v1_operator_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3952,7 +4035,7 @@ func (x *InspectSnapshotRequest) String() string {
 func (*InspectSnapshotRequest) ProtoMessage() {}
 
 func (x *InspectSnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[40]
+	mi := &file_ballast_v1_operator_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3965,7 +4048,7 @@ func (x *InspectSnapshotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectSnapshotRequest.ProtoReflect.Descriptor instead.
 func (*InspectSnapshotRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{40}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *InspectSnapshotRequest) GetVerify() bool {
@@ -3990,7 +4073,7 @@ type InspectSnapshotResponse struct {
 
 func (x *InspectSnapshotResponse) Reset() {
 	*x = InspectSnapshotResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[41]
+	mi := &file_ballast_v1_operator_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4002,7 +4085,7 @@ func (x *InspectSnapshotResponse) String() string {
 func (*InspectSnapshotResponse) ProtoMessage() {}
 
 func (x *InspectSnapshotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[41]
+	mi := &file_ballast_v1_operator_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4015,7 +4098,7 @@ func (x *InspectSnapshotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectSnapshotResponse.ProtoReflect.Descriptor instead.
 func (*InspectSnapshotResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{41}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *InspectSnapshotResponse) GetReadBytes() uint64 {
@@ -4064,7 +4147,7 @@ type SnapshotReport struct {
 
 func (x *SnapshotReport) Reset() {
 	*x = SnapshotReport{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[42]
+	mi := &file_ballast_v1_operator_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4076,7 +4159,7 @@ func (x *SnapshotReport) String() string {
 func (*SnapshotReport) ProtoMessage() {}
 
 func (x *SnapshotReport) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[42]
+	mi := &file_ballast_v1_operator_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4089,7 +4172,7 @@ func (x *SnapshotReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotReport.ProtoReflect.Descriptor instead.
 func (*SnapshotReport) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{42}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *SnapshotReport) GetMember() string {
@@ -4167,7 +4250,7 @@ type SnapshotTable struct {
 
 func (x *SnapshotTable) Reset() {
 	*x = SnapshotTable{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[43]
+	mi := &file_ballast_v1_operator_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4179,7 +4262,7 @@ func (x *SnapshotTable) String() string {
 func (*SnapshotTable) ProtoMessage() {}
 
 func (x *SnapshotTable) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[43]
+	mi := &file_ballast_v1_operator_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4192,7 +4275,7 @@ func (x *SnapshotTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotTable.ProtoReflect.Descriptor instead.
 func (*SnapshotTable) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{43}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *SnapshotTable) GetTable() uint32 {
@@ -4247,7 +4330,7 @@ type SnapshotPack struct {
 
 func (x *SnapshotPack) Reset() {
 	*x = SnapshotPack{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[44]
+	mi := &file_ballast_v1_operator_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4259,7 +4342,7 @@ func (x *SnapshotPack) String() string {
 func (*SnapshotPack) ProtoMessage() {}
 
 func (x *SnapshotPack) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[44]
+	mi := &file_ballast_v1_operator_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4272,7 +4355,7 @@ func (x *SnapshotPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotPack.ProtoReflect.Descriptor instead.
 func (*SnapshotPack) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{44}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *SnapshotPack) GetPack() uint64 {
@@ -4318,7 +4401,7 @@ type SnapshotFinding struct {
 
 func (x *SnapshotFinding) Reset() {
 	*x = SnapshotFinding{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[45]
+	mi := &file_ballast_v1_operator_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4330,7 +4413,7 @@ func (x *SnapshotFinding) String() string {
 func (*SnapshotFinding) ProtoMessage() {}
 
 func (x *SnapshotFinding) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[45]
+	mi := &file_ballast_v1_operator_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4343,7 +4426,7 @@ func (x *SnapshotFinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotFinding.ProtoReflect.Descriptor instead.
 func (*SnapshotFinding) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{45}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *SnapshotFinding) GetFile() string {
@@ -4380,7 +4463,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[46]
+	mi := &file_ballast_v1_operator_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4392,7 +4475,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[46]
+	mi := &file_ballast_v1_operator_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4405,7 +4488,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{46}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *BackupRequest) GetLeastIndex() uint64 {
@@ -4437,7 +4520,7 @@ type BackupResponse struct {
 
 func (x *BackupResponse) Reset() {
 	*x = BackupResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[47]
+	mi := &file_ballast_v1_operator_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4449,7 +4532,7 @@ func (x *BackupResponse) String() string {
 func (*BackupResponse) ProtoMessage() {}
 
 func (x *BackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[47]
+	mi := &file_ballast_v1_operator_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4462,7 +4545,7 @@ func (x *BackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupResponse.ProtoReflect.Descriptor instead.
 func (*BackupResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{47}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *BackupResponse) GetIndex() uint64 {
@@ -4495,7 +4578,7 @@ type GetSettingsRequest struct {
 
 func (x *GetSettingsRequest) Reset() {
 	*x = GetSettingsRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[48]
+	mi := &file_ballast_v1_operator_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4507,7 +4590,7 @@ func (x *GetSettingsRequest) String() string {
 func (*GetSettingsRequest) ProtoMessage() {}
 
 func (x *GetSettingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[48]
+	mi := &file_ballast_v1_operator_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4520,7 +4603,7 @@ func (x *GetSettingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSettingsRequest.ProtoReflect.Descriptor instead.
 func (*GetSettingsRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{48}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{49}
 }
 
 // GetSettingsResponse has every field.
@@ -4534,7 +4617,7 @@ type GetSettingsResponse struct {
 
 func (x *GetSettingsResponse) Reset() {
 	*x = GetSettingsResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[49]
+	mi := &file_ballast_v1_operator_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4546,7 +4629,7 @@ func (x *GetSettingsResponse) String() string {
 func (*GetSettingsResponse) ProtoMessage() {}
 
 func (x *GetSettingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[49]
+	mi := &file_ballast_v1_operator_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4559,7 +4642,7 @@ func (x *GetSettingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSettingsResponse.ProtoReflect.Descriptor instead.
 func (*GetSettingsResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{49}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *GetSettingsResponse) GetSettings() *Settings {
@@ -4580,7 +4663,7 @@ type SetSettingsRequest struct {
 
 func (x *SetSettingsRequest) Reset() {
 	*x = SetSettingsRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[50]
+	mi := &file_ballast_v1_operator_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4592,7 +4675,7 @@ func (x *SetSettingsRequest) String() string {
 func (*SetSettingsRequest) ProtoMessage() {}
 
 func (x *SetSettingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[50]
+	mi := &file_ballast_v1_operator_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4605,7 +4688,7 @@ func (x *SetSettingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetSettingsRequest.ProtoReflect.Descriptor instead.
 func (*SetSettingsRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{50}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *SetSettingsRequest) GetSettings() *Settings {
@@ -4626,7 +4709,7 @@ type SetSettingsResponse struct {
 
 func (x *SetSettingsResponse) Reset() {
 	*x = SetSettingsResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[51]
+	mi := &file_ballast_v1_operator_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4638,7 +4721,7 @@ func (x *SetSettingsResponse) String() string {
 func (*SetSettingsResponse) ProtoMessage() {}
 
 func (x *SetSettingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[51]
+	mi := &file_ballast_v1_operator_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4651,7 +4734,7 @@ func (x *SetSettingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetSettingsResponse.ProtoReflect.Descriptor instead.
 func (*SetSettingsResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{51}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *SetSettingsResponse) GetSettings() *Settings {
@@ -4670,7 +4753,7 @@ type GetSettingsHistoryRequest struct {
 
 func (x *GetSettingsHistoryRequest) Reset() {
 	*x = GetSettingsHistoryRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[52]
+	mi := &file_ballast_v1_operator_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4682,7 +4765,7 @@ func (x *GetSettingsHistoryRequest) String() string {
 func (*GetSettingsHistoryRequest) ProtoMessage() {}
 
 func (x *GetSettingsHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[52]
+	mi := &file_ballast_v1_operator_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4695,7 +4778,7 @@ func (x *GetSettingsHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSettingsHistoryRequest.ProtoReflect.Descriptor instead.
 func (*GetSettingsHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{52}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{53}
 }
 
 // GetSettingsHistoryResponse lists them.
@@ -4709,7 +4792,7 @@ type GetSettingsHistoryResponse struct {
 
 func (x *GetSettingsHistoryResponse) Reset() {
 	*x = GetSettingsHistoryResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[53]
+	mi := &file_ballast_v1_operator_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4721,7 +4804,7 @@ func (x *GetSettingsHistoryResponse) String() string {
 func (*GetSettingsHistoryResponse) ProtoMessage() {}
 
 func (x *GetSettingsHistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[53]
+	mi := &file_ballast_v1_operator_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4734,7 +4817,7 @@ func (x *GetSettingsHistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSettingsHistoryResponse.ProtoReflect.Descriptor instead.
 func (*GetSettingsHistoryResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{53}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *GetSettingsHistoryResponse) GetChanges() []*SettingChange {
@@ -4765,7 +4848,7 @@ type SettingChange struct {
 
 func (x *SettingChange) Reset() {
 	*x = SettingChange{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[54]
+	mi := &file_ballast_v1_operator_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4777,7 +4860,7 @@ func (x *SettingChange) String() string {
 func (*SettingChange) ProtoMessage() {}
 
 func (x *SettingChange) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[54]
+	mi := &file_ballast_v1_operator_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4790,7 +4873,7 @@ func (x *SettingChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettingChange.ProtoReflect.Descriptor instead.
 func (*SettingChange) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{54}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *SettingChange) GetIndex() uint64 {
@@ -4844,7 +4927,7 @@ type ExamineRequest struct {
 
 func (x *ExamineRequest) Reset() {
 	*x = ExamineRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[55]
+	mi := &file_ballast_v1_operator_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4856,7 +4939,7 @@ func (x *ExamineRequest) String() string {
 func (*ExamineRequest) ProtoMessage() {}
 
 func (x *ExamineRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[55]
+	mi := &file_ballast_v1_operator_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4869,7 +4952,7 @@ func (x *ExamineRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExamineRequest.ProtoReflect.Descriptor instead.
 func (*ExamineRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{55}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{56}
 }
 
 // ExamineResponse has the results.
@@ -4915,7 +4998,7 @@ type ExamineResponse struct {
 
 func (x *ExamineResponse) Reset() {
 	*x = ExamineResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[56]
+	mi := &file_ballast_v1_operator_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4927,7 +5010,7 @@ func (x *ExamineResponse) String() string {
 func (*ExamineResponse) ProtoMessage() {}
 
 func (x *ExamineResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[56]
+	mi := &file_ballast_v1_operator_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4940,7 +5023,7 @@ func (x *ExamineResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExamineResponse.ProtoReflect.Descriptor instead.
 func (*ExamineResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{56}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ExamineResponse) GetName() string {
@@ -5068,7 +5151,7 @@ type LedgerSize struct {
 
 func (x *LedgerSize) Reset() {
 	*x = LedgerSize{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[57]
+	mi := &file_ballast_v1_operator_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5080,7 +5163,7 @@ func (x *LedgerSize) String() string {
 func (*LedgerSize) ProtoMessage() {}
 
 func (x *LedgerSize) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[57]
+	mi := &file_ballast_v1_operator_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5093,7 +5176,7 @@ func (x *LedgerSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LedgerSize.ProtoReflect.Descriptor instead.
 func (*LedgerSize) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{57}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *LedgerSize) GetLedger() string {
@@ -5127,7 +5210,7 @@ type DiskTrial struct {
 
 func (x *DiskTrial) Reset() {
 	*x = DiskTrial{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[58]
+	mi := &file_ballast_v1_operator_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5139,7 +5222,7 @@ func (x *DiskTrial) String() string {
 func (*DiskTrial) ProtoMessage() {}
 
 func (x *DiskTrial) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[58]
+	mi := &file_ballast_v1_operator_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5152,7 +5235,7 @@ func (x *DiskTrial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiskTrial.ProtoReflect.Descriptor instead.
 func (*DiskTrial) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{58}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *DiskTrial) GetWrites() uint32 {
@@ -5202,7 +5285,7 @@ type Certificate struct {
 
 func (x *Certificate) Reset() {
 	*x = Certificate{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[59]
+	mi := &file_ballast_v1_operator_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5214,7 +5297,7 @@ func (x *Certificate) String() string {
 func (*Certificate) ProtoMessage() {}
 
 func (x *Certificate) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[59]
+	mi := &file_ballast_v1_operator_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5227,7 +5310,7 @@ func (x *Certificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Certificate.ProtoReflect.Descriptor instead.
 func (*Certificate) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{59}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Certificate) GetIdentity() string {
@@ -5288,7 +5371,7 @@ type ConfigurationValue struct {
 
 func (x *ConfigurationValue) Reset() {
 	*x = ConfigurationValue{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[60]
+	mi := &file_ballast_v1_operator_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5300,7 +5383,7 @@ func (x *ConfigurationValue) String() string {
 func (*ConfigurationValue) ProtoMessage() {}
 
 func (x *ConfigurationValue) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[60]
+	mi := &file_ballast_v1_operator_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5313,7 +5396,7 @@ func (x *ConfigurationValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigurationValue.ProtoReflect.Descriptor instead.
 func (*ConfigurationValue) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{60}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ConfigurationValue) GetKey() string {
@@ -5387,7 +5470,7 @@ type Reach struct {
 
 func (x *Reach) Reset() {
 	*x = Reach{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[61]
+	mi := &file_ballast_v1_operator_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5399,7 +5482,7 @@ func (x *Reach) String() string {
 func (*Reach) ProtoMessage() {}
 
 func (x *Reach) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[61]
+	mi := &file_ballast_v1_operator_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5412,7 +5495,7 @@ func (x *Reach) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reach.ProtoReflect.Descriptor instead.
 func (*Reach) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{61}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Reach) GetName() string {
@@ -5470,7 +5553,7 @@ type Format struct {
 
 func (x *Format) Reset() {
 	*x = Format{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[62]
+	mi := &file_ballast_v1_operator_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5482,7 +5565,7 @@ func (x *Format) String() string {
 func (*Format) ProtoMessage() {}
 
 func (x *Format) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[62]
+	mi := &file_ballast_v1_operator_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5495,7 +5578,7 @@ func (x *Format) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Format.ProtoReflect.Descriptor instead.
 func (*Format) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{62}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *Format) GetName() string {
@@ -5523,7 +5606,7 @@ type CollectDebugRequest struct {
 
 func (x *CollectDebugRequest) Reset() {
 	*x = CollectDebugRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[63]
+	mi := &file_ballast_v1_operator_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5535,7 +5618,7 @@ func (x *CollectDebugRequest) String() string {
 func (*CollectDebugRequest) ProtoMessage() {}
 
 func (x *CollectDebugRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[63]
+	mi := &file_ballast_v1_operator_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5548,7 +5631,7 @@ func (x *CollectDebugRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CollectDebugRequest.ProtoReflect.Descriptor instead.
 func (*CollectDebugRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{63}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *CollectDebugRequest) GetHeap() bool {
@@ -5573,7 +5656,7 @@ type CollectDebugResponse struct {
 
 func (x *CollectDebugResponse) Reset() {
 	*x = CollectDebugResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[64]
+	mi := &file_ballast_v1_operator_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5585,7 +5668,7 @@ func (x *CollectDebugResponse) String() string {
 func (*CollectDebugResponse) ProtoMessage() {}
 
 func (x *CollectDebugResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[64]
+	mi := &file_ballast_v1_operator_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5598,7 +5681,7 @@ func (x *CollectDebugResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CollectDebugResponse.ProtoReflect.Descriptor instead.
 func (*CollectDebugResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{64}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *CollectDebugResponse) GetName() string {
@@ -5631,7 +5714,7 @@ type GetRedisScriptsRequest struct {
 
 func (x *GetRedisScriptsRequest) Reset() {
 	*x = GetRedisScriptsRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[65]
+	mi := &file_ballast_v1_operator_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5643,7 +5726,7 @@ func (x *GetRedisScriptsRequest) String() string {
 func (*GetRedisScriptsRequest) ProtoMessage() {}
 
 func (x *GetRedisScriptsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[65]
+	mi := &file_ballast_v1_operator_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5656,7 +5739,7 @@ func (x *GetRedisScriptsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRedisScriptsRequest.ProtoReflect.Descriptor instead.
 func (*GetRedisScriptsRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{65}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{66}
 }
 
 // GetRedisScriptsResponse lists them.
@@ -5670,7 +5753,7 @@ type GetRedisScriptsResponse struct {
 
 func (x *GetRedisScriptsResponse) Reset() {
 	*x = GetRedisScriptsResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[66]
+	mi := &file_ballast_v1_operator_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5682,7 +5765,7 @@ func (x *GetRedisScriptsResponse) String() string {
 func (*GetRedisScriptsResponse) ProtoMessage() {}
 
 func (x *GetRedisScriptsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[66]
+	mi := &file_ballast_v1_operator_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5695,7 +5778,7 @@ func (x *GetRedisScriptsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRedisScriptsResponse.ProtoReflect.Descriptor instead.
 func (*GetRedisScriptsResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{66}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *GetRedisScriptsResponse) GetScripts() []*RedisScript {
@@ -5722,7 +5805,7 @@ type RedisScript struct {
 
 func (x *RedisScript) Reset() {
 	*x = RedisScript{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[67]
+	mi := &file_ballast_v1_operator_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5734,7 +5817,7 @@ func (x *RedisScript) String() string {
 func (*RedisScript) ProtoMessage() {}
 
 func (x *RedisScript) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[67]
+	mi := &file_ballast_v1_operator_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5747,7 +5830,7 @@ func (x *RedisScript) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedisScript.ProtoReflect.Descriptor instead.
 func (*RedisScript) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{67}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *RedisScript) GetSha1() string {
@@ -6032,12 +6115,18 @@ const file_ballast_v1_operator_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05force\x18\x02 \x01(\bR\x05force\",\n" +
 	"\x14RemoveMemberResponse\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index\"6\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\"`\n" +
 	"\x1aRaiseClusterVersionRequest\x12\x18\n" +
-	"\aversion\x18\x01 \x01(\rR\aversion\"O\n" +
+	"\aversion\x18\x01 \x01(\rR\aversion\x12(\n" +
+	"\x10keep_debt_limits\x18\x02 \x03(\tR\x0ekeepDebtLimits\"\xd3\x01\n" +
 	"\x1bRaiseClusterVersionResponse\x12\x16\n" +
 	"\x06before\x18\x01 \x01(\rR\x06before\x12\x18\n" +
-	"\aversion\x18\x02 \x01(\rR\aversion\"E\n" +
+	"\aversion\x18\x02 \x01(\rR\aversion\x12@\n" +
+	"\x0fown_debt_limits\x18\x03 \x01(\v2\x18.ballast.v1.AccountNamesR\rownDebtLimits\x12@\n" +
+	"\x0flimited_top_ups\x18\x04 \x01(\v2\x18.ballast.v1.AccountNamesR\rlimitedTopUps\"6\n" +
+	"\fAccountNames\x12\x10\n" +
+	"\x03ids\x18\x01 \x03(\tR\x03ids\x12\x14\n" +
+	"\x05count\x18\x02 \x01(\x04R\x05count\"E\n" +
 	"\x19TransferLeadershipRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05force\x18\x02 \x01(\bR\x05force\"0\n" +
@@ -6295,7 +6384,7 @@ func file_ballast_v1_operator_proto_rawDescGZIP() []byte {
 }
 
 var file_ballast_v1_operator_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_ballast_v1_operator_proto_msgTypes = make([]protoimpl.MessageInfo, 68)
+var file_ballast_v1_operator_proto_msgTypes = make([]protoimpl.MessageInfo, 69)
 var file_ballast_v1_operator_proto_goTypes = []any{
 	(Role)(0),                           // 0: ballast.v1.Role
 	(RaftState)(0),                      // 1: ballast.v1.RaftState
@@ -6340,48 +6429,49 @@ var file_ballast_v1_operator_proto_goTypes = []any{
 	(*RemoveMemberResponse)(nil),        // 40: ballast.v1.RemoveMemberResponse
 	(*RaiseClusterVersionRequest)(nil),  // 41: ballast.v1.RaiseClusterVersionRequest
 	(*RaiseClusterVersionResponse)(nil), // 42: ballast.v1.RaiseClusterVersionResponse
-	(*TransferLeadershipRequest)(nil),   // 43: ballast.v1.TransferLeadershipRequest
-	(*TransferLeadershipResponse)(nil),  // 44: ballast.v1.TransferLeadershipResponse
-	(*Settings)(nil),                    // 45: ballast.v1.Settings
-	(*TakeSnapshotRequest)(nil),         // 46: ballast.v1.TakeSnapshotRequest
-	(*TakeSnapshotResponse)(nil),        // 47: ballast.v1.TakeSnapshotResponse
-	(*InspectSnapshotRequest)(nil),      // 48: ballast.v1.InspectSnapshotRequest
-	(*InspectSnapshotResponse)(nil),     // 49: ballast.v1.InspectSnapshotResponse
-	(*SnapshotReport)(nil),              // 50: ballast.v1.SnapshotReport
-	(*SnapshotTable)(nil),               // 51: ballast.v1.SnapshotTable
-	(*SnapshotPack)(nil),                // 52: ballast.v1.SnapshotPack
-	(*SnapshotFinding)(nil),             // 53: ballast.v1.SnapshotFinding
-	(*BackupRequest)(nil),               // 54: ballast.v1.BackupRequest
-	(*BackupResponse)(nil),              // 55: ballast.v1.BackupResponse
-	(*GetSettingsRequest)(nil),          // 56: ballast.v1.GetSettingsRequest
-	(*GetSettingsResponse)(nil),         // 57: ballast.v1.GetSettingsResponse
-	(*SetSettingsRequest)(nil),          // 58: ballast.v1.SetSettingsRequest
-	(*SetSettingsResponse)(nil),         // 59: ballast.v1.SetSettingsResponse
-	(*GetSettingsHistoryRequest)(nil),   // 60: ballast.v1.GetSettingsHistoryRequest
-	(*GetSettingsHistoryResponse)(nil),  // 61: ballast.v1.GetSettingsHistoryResponse
-	(*SettingChange)(nil),               // 62: ballast.v1.SettingChange
-	(*ExamineRequest)(nil),              // 63: ballast.v1.ExamineRequest
-	(*ExamineResponse)(nil),             // 64: ballast.v1.ExamineResponse
-	(*LedgerSize)(nil),                  // 65: ballast.v1.LedgerSize
-	(*DiskTrial)(nil),                   // 66: ballast.v1.DiskTrial
-	(*Certificate)(nil),                 // 67: ballast.v1.Certificate
-	(*ConfigurationValue)(nil),          // 68: ballast.v1.ConfigurationValue
-	(*Reach)(nil),                       // 69: ballast.v1.Reach
-	(*Format)(nil),                      // 70: ballast.v1.Format
-	(*CollectDebugRequest)(nil),         // 71: ballast.v1.CollectDebugRequest
-	(*CollectDebugResponse)(nil),        // 72: ballast.v1.CollectDebugResponse
-	(*GetRedisScriptsRequest)(nil),      // 73: ballast.v1.GetRedisScriptsRequest
-	(*GetRedisScriptsResponse)(nil),     // 74: ballast.v1.GetRedisScriptsResponse
-	(*RedisScript)(nil),                 // 75: ballast.v1.RedisScript
-	(*durationpb.Duration)(nil),         // 76: google.protobuf.Duration
+	(*AccountNames)(nil),                // 43: ballast.v1.AccountNames
+	(*TransferLeadershipRequest)(nil),   // 44: ballast.v1.TransferLeadershipRequest
+	(*TransferLeadershipResponse)(nil),  // 45: ballast.v1.TransferLeadershipResponse
+	(*Settings)(nil),                    // 46: ballast.v1.Settings
+	(*TakeSnapshotRequest)(nil),         // 47: ballast.v1.TakeSnapshotRequest
+	(*TakeSnapshotResponse)(nil),        // 48: ballast.v1.TakeSnapshotResponse
+	(*InspectSnapshotRequest)(nil),      // 49: ballast.v1.InspectSnapshotRequest
+	(*InspectSnapshotResponse)(nil),     // 50: ballast.v1.InspectSnapshotResponse
+	(*SnapshotReport)(nil),              // 51: ballast.v1.SnapshotReport
+	(*SnapshotTable)(nil),               // 52: ballast.v1.SnapshotTable
+	(*SnapshotPack)(nil),                // 53: ballast.v1.SnapshotPack
+	(*SnapshotFinding)(nil),             // 54: ballast.v1.SnapshotFinding
+	(*BackupRequest)(nil),               // 55: ballast.v1.BackupRequest
+	(*BackupResponse)(nil),              // 56: ballast.v1.BackupResponse
+	(*GetSettingsRequest)(nil),          // 57: ballast.v1.GetSettingsRequest
+	(*GetSettingsResponse)(nil),         // 58: ballast.v1.GetSettingsResponse
+	(*SetSettingsRequest)(nil),          // 59: ballast.v1.SetSettingsRequest
+	(*SetSettingsResponse)(nil),         // 60: ballast.v1.SetSettingsResponse
+	(*GetSettingsHistoryRequest)(nil),   // 61: ballast.v1.GetSettingsHistoryRequest
+	(*GetSettingsHistoryResponse)(nil),  // 62: ballast.v1.GetSettingsHistoryResponse
+	(*SettingChange)(nil),               // 63: ballast.v1.SettingChange
+	(*ExamineRequest)(nil),              // 64: ballast.v1.ExamineRequest
+	(*ExamineResponse)(nil),             // 65: ballast.v1.ExamineResponse
+	(*LedgerSize)(nil),                  // 66: ballast.v1.LedgerSize
+	(*DiskTrial)(nil),                   // 67: ballast.v1.DiskTrial
+	(*Certificate)(nil),                 // 68: ballast.v1.Certificate
+	(*ConfigurationValue)(nil),          // 69: ballast.v1.ConfigurationValue
+	(*Reach)(nil),                       // 70: ballast.v1.Reach
+	(*Format)(nil),                      // 71: ballast.v1.Format
+	(*CollectDebugRequest)(nil),         // 72: ballast.v1.CollectDebugRequest
+	(*CollectDebugResponse)(nil),        // 73: ballast.v1.CollectDebugResponse
+	(*GetRedisScriptsRequest)(nil),      // 74: ballast.v1.GetRedisScriptsRequest
+	(*GetRedisScriptsResponse)(nil),     // 75: ballast.v1.GetRedisScriptsResponse
+	(*RedisScript)(nil),                 // 76: ballast.v1.RedisScript
+	(*durationpb.Duration)(nil),         // 77: google.protobuf.Duration
 }
 var file_ballast_v1_operator_proto_depIdxs = []int32{
 	0,  // 0: ballast.v1.Member.role:type_name -> ballast.v1.Role
 	1,  // 1: ballast.v1.StatusResponse.raft_state:type_name -> ballast.v1.RaftState
-	76, // 2: ballast.v1.StatusResponse.last_contact:type_name -> google.protobuf.Duration
+	77, // 2: ballast.v1.StatusResponse.last_contact:type_name -> google.protobuf.Duration
 	9,  // 3: ballast.v1.StatusResponse.checkpoints:type_name -> ballast.v1.Checkpoint
 	10, // 4: ballast.v1.StatusResponse.members:type_name -> ballast.v1.Member
-	76, // 5: ballast.v1.StatusResponse.effective_window:type_name -> google.protobuf.Duration
+	77, // 5: ballast.v1.StatusResponse.effective_window:type_name -> google.protobuf.Duration
 	3,  // 6: ballast.v1.StatusResponse.phase:type_name -> ballast.v1.Phase
 	14, // 7: ballast.v1.StatusResponse.lag:type_name -> ballast.v1.Lag
 	15, // 8: ballast.v1.StatusResponse.catch_up:type_name -> ballast.v1.CatchUp
@@ -6398,90 +6488,92 @@ var file_ballast_v1_operator_proto_depIdxs = []int32{
 	13, // 19: ballast.v1.StatusResponse.unwell:type_name -> ballast.v1.UnwellMember
 	12, // 20: ballast.v1.StatusResponse.conditions:type_name -> ballast.v1.Condition
 	2,  // 21: ballast.v1.Condition.severity:type_name -> ballast.v1.Severity
-	76, // 22: ballast.v1.Lag.time:type_name -> google.protobuf.Duration
-	76, // 23: ballast.v1.CatchUp.left:type_name -> google.protobuf.Duration
+	77, // 22: ballast.v1.Lag.time:type_name -> google.protobuf.Duration
+	77, // 23: ballast.v1.CatchUp.left:type_name -> google.protobuf.Duration
 	16, // 24: ballast.v1.CatchUp.pages:type_name -> ballast.v1.Pages
-	76, // 25: ballast.v1.LogStatus.age:type_name -> google.protobuf.Duration
-	76, // 26: ballast.v1.SnapshotStatus.age:type_name -> google.protobuf.Duration
+	77, // 25: ballast.v1.LogStatus.age:type_name -> google.protobuf.Duration
+	77, // 26: ballast.v1.SnapshotStatus.age:type_name -> google.protobuf.Duration
 	19, // 27: ballast.v1.JournalStatus.missing:type_name -> ballast.v1.EntryRange
-	76, // 28: ballast.v1.JournalStatus.left:type_name -> google.protobuf.Duration
+	77, // 28: ballast.v1.JournalStatus.left:type_name -> google.protobuf.Duration
 	16, // 29: ballast.v1.SnapshotTransfer.pages:type_name -> ballast.v1.Pages
-	76, // 30: ballast.v1.ScrubStatus.since_last:type_name -> google.protobuf.Duration
+	77, // 30: ballast.v1.ScrubStatus.since_last:type_name -> google.protobuf.Duration
 	5,  // 31: ballast.v1.DiskStatus.room:type_name -> ballast.v1.DiskRoom
-	76, // 32: ballast.v1.DiskStatus.time_left:type_name -> google.protobuf.Duration
+	77, // 32: ballast.v1.DiskStatus.time_left:type_name -> google.protobuf.Duration
 	6,  // 33: ballast.v1.MemoryStatus.room:type_name -> ballast.v1.MemoryRoom
 	27, // 34: ballast.v1.ClockStatus.members:type_name -> ballast.v1.MemberClock
-	76, // 35: ballast.v1.MemberClock.offset:type_name -> google.protobuf.Duration
-	76, // 36: ballast.v1.MendClockRequest.forward:type_name -> google.protobuf.Duration
-	76, // 37: ballast.v1.MendClockResponse.forward:type_name -> google.protobuf.Duration
+	77, // 35: ballast.v1.MemberClock.offset:type_name -> google.protobuf.Duration
+	77, // 36: ballast.v1.MendClockRequest.forward:type_name -> google.protobuf.Duration
+	77, // 37: ballast.v1.MendClockResponse.forward:type_name -> google.protobuf.Duration
 	32, // 38: ballast.v1.GetAuditResponse.entries:type_name -> ballast.v1.AuditEntry
-	76, // 39: ballast.v1.AuditEntry.took:type_name -> google.protobuf.Duration
-	76, // 40: ballast.v1.Settings.id_window:type_name -> google.protobuf.Duration
-	76, // 41: ballast.v1.Settings.log_retention_time:type_name -> google.protobuf.Duration
-	76, // 42: ballast.v1.Settings.journal_retention_time:type_name -> google.protobuf.Duration
-	50, // 43: ballast.v1.InspectSnapshotResponse.report:type_name -> ballast.v1.SnapshotReport
-	18, // 44: ballast.v1.SnapshotReport.snapshot:type_name -> ballast.v1.SnapshotStatus
-	51, // 45: ballast.v1.SnapshotReport.tables:type_name -> ballast.v1.SnapshotTable
-	52, // 46: ballast.v1.SnapshotReport.packs:type_name -> ballast.v1.SnapshotPack
-	53, // 47: ballast.v1.SnapshotReport.findings:type_name -> ballast.v1.SnapshotFinding
-	45, // 48: ballast.v1.GetSettingsResponse.settings:type_name -> ballast.v1.Settings
-	45, // 49: ballast.v1.SetSettingsRequest.settings:type_name -> ballast.v1.Settings
-	45, // 50: ballast.v1.SetSettingsResponse.settings:type_name -> ballast.v1.Settings
-	62, // 51: ballast.v1.GetSettingsHistoryResponse.changes:type_name -> ballast.v1.SettingChange
-	76, // 52: ballast.v1.ExamineResponse.age:type_name -> google.protobuf.Duration
-	66, // 53: ballast.v1.ExamineResponse.disk:type_name -> ballast.v1.DiskTrial
-	67, // 54: ballast.v1.ExamineResponse.certificates:type_name -> ballast.v1.Certificate
-	68, // 55: ballast.v1.ExamineResponse.configuration:type_name -> ballast.v1.ConfigurationValue
-	69, // 56: ballast.v1.ExamineResponse.reaches:type_name -> ballast.v1.Reach
-	70, // 57: ballast.v1.ExamineResponse.formats:type_name -> ballast.v1.Format
-	65, // 58: ballast.v1.ExamineResponse.largest_ledgers:type_name -> ballast.v1.LedgerSize
-	76, // 59: ballast.v1.DiskTrial.median:type_name -> google.protobuf.Duration
-	76, // 60: ballast.v1.DiskTrial.slowest:type_name -> google.protobuf.Duration
-	7,  // 61: ballast.v1.Reach.way:type_name -> ballast.v1.Way
-	76, // 62: ballast.v1.Reach.took:type_name -> google.protobuf.Duration
-	76, // 63: ballast.v1.Reach.clock_ahead:type_name -> google.protobuf.Duration
-	75, // 64: ballast.v1.GetRedisScriptsResponse.scripts:type_name -> ballast.v1.RedisScript
-	8,  // 65: ballast.v1.OperatorService.Status:input_type -> ballast.v1.StatusRequest
-	33, // 66: ballast.v1.OperatorService.Bootstrap:input_type -> ballast.v1.BootstrapRequest
-	35, // 67: ballast.v1.OperatorService.AddMember:input_type -> ballast.v1.AddMemberRequest
-	37, // 68: ballast.v1.OperatorService.PromoteMember:input_type -> ballast.v1.PromoteMemberRequest
-	39, // 69: ballast.v1.OperatorService.RemoveMember:input_type -> ballast.v1.RemoveMemberRequest
-	41, // 70: ballast.v1.OperatorService.RaiseClusterVersion:input_type -> ballast.v1.RaiseClusterVersionRequest
-	43, // 71: ballast.v1.OperatorService.TransferLeadership:input_type -> ballast.v1.TransferLeadershipRequest
-	56, // 72: ballast.v1.OperatorService.GetSettings:input_type -> ballast.v1.GetSettingsRequest
-	58, // 73: ballast.v1.OperatorService.SetSettings:input_type -> ballast.v1.SetSettingsRequest
-	60, // 74: ballast.v1.OperatorService.GetSettingsHistory:input_type -> ballast.v1.GetSettingsHistoryRequest
-	46, // 75: ballast.v1.OperatorService.TakeSnapshot:input_type -> ballast.v1.TakeSnapshotRequest
-	48, // 76: ballast.v1.OperatorService.InspectSnapshot:input_type -> ballast.v1.InspectSnapshotRequest
-	28, // 77: ballast.v1.OperatorService.MendClock:input_type -> ballast.v1.MendClockRequest
-	30, // 78: ballast.v1.OperatorService.GetAudit:input_type -> ballast.v1.GetAuditRequest
-	54, // 79: ballast.v1.OperatorService.Backup:input_type -> ballast.v1.BackupRequest
-	63, // 80: ballast.v1.OperatorService.Examine:input_type -> ballast.v1.ExamineRequest
-	71, // 81: ballast.v1.OperatorService.CollectDebug:input_type -> ballast.v1.CollectDebugRequest
-	73, // 82: ballast.v1.OperatorService.GetRedisScripts:input_type -> ballast.v1.GetRedisScriptsRequest
-	11, // 83: ballast.v1.OperatorService.Status:output_type -> ballast.v1.StatusResponse
-	34, // 84: ballast.v1.OperatorService.Bootstrap:output_type -> ballast.v1.BootstrapResponse
-	36, // 85: ballast.v1.OperatorService.AddMember:output_type -> ballast.v1.AddMemberResponse
-	38, // 86: ballast.v1.OperatorService.PromoteMember:output_type -> ballast.v1.PromoteMemberResponse
-	40, // 87: ballast.v1.OperatorService.RemoveMember:output_type -> ballast.v1.RemoveMemberResponse
-	42, // 88: ballast.v1.OperatorService.RaiseClusterVersion:output_type -> ballast.v1.RaiseClusterVersionResponse
-	44, // 89: ballast.v1.OperatorService.TransferLeadership:output_type -> ballast.v1.TransferLeadershipResponse
-	57, // 90: ballast.v1.OperatorService.GetSettings:output_type -> ballast.v1.GetSettingsResponse
-	59, // 91: ballast.v1.OperatorService.SetSettings:output_type -> ballast.v1.SetSettingsResponse
-	61, // 92: ballast.v1.OperatorService.GetSettingsHistory:output_type -> ballast.v1.GetSettingsHistoryResponse
-	47, // 93: ballast.v1.OperatorService.TakeSnapshot:output_type -> ballast.v1.TakeSnapshotResponse
-	49, // 94: ballast.v1.OperatorService.InspectSnapshot:output_type -> ballast.v1.InspectSnapshotResponse
-	29, // 95: ballast.v1.OperatorService.MendClock:output_type -> ballast.v1.MendClockResponse
-	31, // 96: ballast.v1.OperatorService.GetAudit:output_type -> ballast.v1.GetAuditResponse
-	55, // 97: ballast.v1.OperatorService.Backup:output_type -> ballast.v1.BackupResponse
-	64, // 98: ballast.v1.OperatorService.Examine:output_type -> ballast.v1.ExamineResponse
-	72, // 99: ballast.v1.OperatorService.CollectDebug:output_type -> ballast.v1.CollectDebugResponse
-	74, // 100: ballast.v1.OperatorService.GetRedisScripts:output_type -> ballast.v1.GetRedisScriptsResponse
-	83, // [83:101] is the sub-list for method output_type
-	65, // [65:83] is the sub-list for method input_type
-	65, // [65:65] is the sub-list for extension type_name
-	65, // [65:65] is the sub-list for extension extendee
-	0,  // [0:65] is the sub-list for field type_name
+	77, // 39: ballast.v1.AuditEntry.took:type_name -> google.protobuf.Duration
+	43, // 40: ballast.v1.RaiseClusterVersionResponse.own_debt_limits:type_name -> ballast.v1.AccountNames
+	43, // 41: ballast.v1.RaiseClusterVersionResponse.limited_top_ups:type_name -> ballast.v1.AccountNames
+	77, // 42: ballast.v1.Settings.id_window:type_name -> google.protobuf.Duration
+	77, // 43: ballast.v1.Settings.log_retention_time:type_name -> google.protobuf.Duration
+	77, // 44: ballast.v1.Settings.journal_retention_time:type_name -> google.protobuf.Duration
+	51, // 45: ballast.v1.InspectSnapshotResponse.report:type_name -> ballast.v1.SnapshotReport
+	18, // 46: ballast.v1.SnapshotReport.snapshot:type_name -> ballast.v1.SnapshotStatus
+	52, // 47: ballast.v1.SnapshotReport.tables:type_name -> ballast.v1.SnapshotTable
+	53, // 48: ballast.v1.SnapshotReport.packs:type_name -> ballast.v1.SnapshotPack
+	54, // 49: ballast.v1.SnapshotReport.findings:type_name -> ballast.v1.SnapshotFinding
+	46, // 50: ballast.v1.GetSettingsResponse.settings:type_name -> ballast.v1.Settings
+	46, // 51: ballast.v1.SetSettingsRequest.settings:type_name -> ballast.v1.Settings
+	46, // 52: ballast.v1.SetSettingsResponse.settings:type_name -> ballast.v1.Settings
+	63, // 53: ballast.v1.GetSettingsHistoryResponse.changes:type_name -> ballast.v1.SettingChange
+	77, // 54: ballast.v1.ExamineResponse.age:type_name -> google.protobuf.Duration
+	67, // 55: ballast.v1.ExamineResponse.disk:type_name -> ballast.v1.DiskTrial
+	68, // 56: ballast.v1.ExamineResponse.certificates:type_name -> ballast.v1.Certificate
+	69, // 57: ballast.v1.ExamineResponse.configuration:type_name -> ballast.v1.ConfigurationValue
+	70, // 58: ballast.v1.ExamineResponse.reaches:type_name -> ballast.v1.Reach
+	71, // 59: ballast.v1.ExamineResponse.formats:type_name -> ballast.v1.Format
+	66, // 60: ballast.v1.ExamineResponse.largest_ledgers:type_name -> ballast.v1.LedgerSize
+	77, // 61: ballast.v1.DiskTrial.median:type_name -> google.protobuf.Duration
+	77, // 62: ballast.v1.DiskTrial.slowest:type_name -> google.protobuf.Duration
+	7,  // 63: ballast.v1.Reach.way:type_name -> ballast.v1.Way
+	77, // 64: ballast.v1.Reach.took:type_name -> google.protobuf.Duration
+	77, // 65: ballast.v1.Reach.clock_ahead:type_name -> google.protobuf.Duration
+	76, // 66: ballast.v1.GetRedisScriptsResponse.scripts:type_name -> ballast.v1.RedisScript
+	8,  // 67: ballast.v1.OperatorService.Status:input_type -> ballast.v1.StatusRequest
+	33, // 68: ballast.v1.OperatorService.Bootstrap:input_type -> ballast.v1.BootstrapRequest
+	35, // 69: ballast.v1.OperatorService.AddMember:input_type -> ballast.v1.AddMemberRequest
+	37, // 70: ballast.v1.OperatorService.PromoteMember:input_type -> ballast.v1.PromoteMemberRequest
+	39, // 71: ballast.v1.OperatorService.RemoveMember:input_type -> ballast.v1.RemoveMemberRequest
+	41, // 72: ballast.v1.OperatorService.RaiseClusterVersion:input_type -> ballast.v1.RaiseClusterVersionRequest
+	44, // 73: ballast.v1.OperatorService.TransferLeadership:input_type -> ballast.v1.TransferLeadershipRequest
+	57, // 74: ballast.v1.OperatorService.GetSettings:input_type -> ballast.v1.GetSettingsRequest
+	59, // 75: ballast.v1.OperatorService.SetSettings:input_type -> ballast.v1.SetSettingsRequest
+	61, // 76: ballast.v1.OperatorService.GetSettingsHistory:input_type -> ballast.v1.GetSettingsHistoryRequest
+	47, // 77: ballast.v1.OperatorService.TakeSnapshot:input_type -> ballast.v1.TakeSnapshotRequest
+	49, // 78: ballast.v1.OperatorService.InspectSnapshot:input_type -> ballast.v1.InspectSnapshotRequest
+	28, // 79: ballast.v1.OperatorService.MendClock:input_type -> ballast.v1.MendClockRequest
+	30, // 80: ballast.v1.OperatorService.GetAudit:input_type -> ballast.v1.GetAuditRequest
+	55, // 81: ballast.v1.OperatorService.Backup:input_type -> ballast.v1.BackupRequest
+	64, // 82: ballast.v1.OperatorService.Examine:input_type -> ballast.v1.ExamineRequest
+	72, // 83: ballast.v1.OperatorService.CollectDebug:input_type -> ballast.v1.CollectDebugRequest
+	74, // 84: ballast.v1.OperatorService.GetRedisScripts:input_type -> ballast.v1.GetRedisScriptsRequest
+	11, // 85: ballast.v1.OperatorService.Status:output_type -> ballast.v1.StatusResponse
+	34, // 86: ballast.v1.OperatorService.Bootstrap:output_type -> ballast.v1.BootstrapResponse
+	36, // 87: ballast.v1.OperatorService.AddMember:output_type -> ballast.v1.AddMemberResponse
+	38, // 88: ballast.v1.OperatorService.PromoteMember:output_type -> ballast.v1.PromoteMemberResponse
+	40, // 89: ballast.v1.OperatorService.RemoveMember:output_type -> ballast.v1.RemoveMemberResponse
+	42, // 90: ballast.v1.OperatorService.RaiseClusterVersion:output_type -> ballast.v1.RaiseClusterVersionResponse
+	45, // 91: ballast.v1.OperatorService.TransferLeadership:output_type -> ballast.v1.TransferLeadershipResponse
+	58, // 92: ballast.v1.OperatorService.GetSettings:output_type -> ballast.v1.GetSettingsResponse
+	60, // 93: ballast.v1.OperatorService.SetSettings:output_type -> ballast.v1.SetSettingsResponse
+	62, // 94: ballast.v1.OperatorService.GetSettingsHistory:output_type -> ballast.v1.GetSettingsHistoryResponse
+	48, // 95: ballast.v1.OperatorService.TakeSnapshot:output_type -> ballast.v1.TakeSnapshotResponse
+	50, // 96: ballast.v1.OperatorService.InspectSnapshot:output_type -> ballast.v1.InspectSnapshotResponse
+	29, // 97: ballast.v1.OperatorService.MendClock:output_type -> ballast.v1.MendClockResponse
+	31, // 98: ballast.v1.OperatorService.GetAudit:output_type -> ballast.v1.GetAuditResponse
+	56, // 99: ballast.v1.OperatorService.Backup:output_type -> ballast.v1.BackupResponse
+	65, // 100: ballast.v1.OperatorService.Examine:output_type -> ballast.v1.ExamineResponse
+	73, // 101: ballast.v1.OperatorService.CollectDebug:output_type -> ballast.v1.CollectDebugResponse
+	75, // 102: ballast.v1.OperatorService.GetRedisScripts:output_type -> ballast.v1.GetRedisScriptsResponse
+	85, // [85:103] is the sub-list for method output_type
+	67, // [67:85] is the sub-list for method input_type
+	67, // [67:67] is the sub-list for extension type_name
+	67, // [67:67] is the sub-list for extension extendee
+	0,  // [0:67] is the sub-list for field type_name
 }
 
 func init() { file_ballast_v1_operator_proto_init() }
@@ -6491,14 +6583,14 @@ func file_ballast_v1_operator_proto_init() {
 	}
 	file_ballast_v1_operator_proto_msgTypes[3].OneofWrappers = []any{}
 	file_ballast_v1_operator_proto_msgTypes[23].OneofWrappers = []any{}
-	file_ballast_v1_operator_proto_msgTypes[37].OneofWrappers = []any{}
+	file_ballast_v1_operator_proto_msgTypes[38].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ballast_v1_operator_proto_rawDesc), len(file_ballast_v1_operator_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   68,
+			NumMessages:   69,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -66,7 +66,7 @@ type OperatorServiceClient interface {
 	// RaiseClusterVersion raises the cluster version forever, once every member's program supports
 	// the new one. For members that do not answer, the last known version counts.
 	// FAILED_PRECONDITION: the version is lower than the present one, or some members do not support
-	// it; the message names them.
+	// it, or a ledger's debt limit is in doubt; the message names them.
 	RaiseClusterVersion(ctx context.Context, in *RaiseClusterVersionRequest, opts ...grpc.CallOption) (*RaiseClusterVersionResponse, error)
 	// TransferLeadership hands leadership to another voter that has caught up. There is one transfer
 	// at a time.
@@ -356,7 +356,7 @@ type OperatorServiceServer interface {
 	// RaiseClusterVersion raises the cluster version forever, once every member's program supports
 	// the new one. For members that do not answer, the last known version counts.
 	// FAILED_PRECONDITION: the version is lower than the present one, or some members do not support
-	// it; the message names them.
+	// it, or a ledger's debt limit is in doubt; the message names them.
 	RaiseClusterVersion(context.Context, *RaiseClusterVersionRequest) (*RaiseClusterVersionResponse, error)
 	// TransferLeadership hands leadership to another voter that has caught up. There is one transfer
 	// at a time.

@@ -104,11 +104,13 @@ func (b *Books) Read(id string) *ballastv1.Account {
 		Floor: a.floor, LowBalance: a.lowBalance, Frozen: a.frozen || a.suspended, FrozenCredits: a.frozenCredits,
 		Closed: a.closed, Version: b.versionOf(id), LastSequence: a.last, Labels: a.labels,
 	}
-	if limit, stated := b.debtLimit(a); a.parent == "" {
-		read.DebtLimit = limit
-		if !stated {
-			read.NoDebtLimit = new(true)
-		}
+	root := a
+	for root.parent != "" {
+		root = b.accounts[root.parent]
+	}
+	limit, stated := b.debtLimit(root)
+	if read.DebtLimit = limit; !stated {
+		read.NoDebtLimit = new(true)
 	}
 	if a.debtLimit != nil {
 		read.OwnDebtLimit = new(true)

@@ -22,8 +22,9 @@ func (b *Books) setLedgerLimits(op *ballastv1.SetLedgerLimits) Answer {
 	return Answer{Code: applied}
 }
 
-// owesTooMuch reports whether an account's debt holds its top-ups back.
-func (b *Books) owesTooMuch(a *account) bool {
+// owesTooMuch reports whether an account's debt holds its top-ups back, given what staff have
+// approved.
+func (b *Books) owesTooMuch(a *account, approved int64) bool {
 	debt := -b.Available(a.id)
-	return debt > 3*a.policy.GetAmount() && (a.debtLimit == nil || debt > *a.debtLimit)
+	return debt-approved > 3*a.policy.GetAmount() && (a.debtLimit == nil || debt > *a.debtLimit)
 }

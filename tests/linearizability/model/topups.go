@@ -47,6 +47,9 @@ type cardHistory struct {
 	dead []string
 	// paid has the amounts that have succeeded, and declinedAt the times of the declines.
 	paid, declinedAt []int64
+	// approvedDebt is the debt that staff have last let top-ups pay. The store allows less once that
+	// debt shrinks, so the model knows only an upper bound.
+	approvedDebt int64
 }
 
 func (a *account) hasDeadCard() bool {
@@ -60,11 +63,11 @@ func (a *account) waitForCardTests() {
 	}
 }
 
-// exceedsSum reports whether another top-up and so many earlier ones are more than the policy's
+// exceedsSum reports whether another top-up and all earlier ones are more than the policy's
 // sum. No window ends within the load's time.
-func (a *account) exceedsSum(earlier int) bool {
+func (a *account) exceedsSum() bool {
 	sum := a.policy.GetAmount()
-	for _, amount := range a.cards.paid[max(0, len(a.cards.paid)-earlier):] {
+	for _, amount := range a.cards.paid {
 		sum += amount
 	}
 	return a.policy.GetSumCap() != nil && sum > a.policy.GetSumCap().GetLimit()
@@ -83,15 +86,20 @@ func (b *Books) setTopUpPolicy(op *ballastv1.SetTopUpPolicy) Answer {
 		return refuse(code)
 	}
 	terms := proto.CloneOf(op)
-	terms.Resume, terms.Remove, terms.Replace = false, nil, nil
+	terms.Resume, terms.RetryCard, terms.CollectDebt, terms.Remove, terms.Replace = false, nil, nil, nil, nil
 	keepsPrice := op.Price == nil && len(op.GetRemove()) == 0 && a.policy.GetPrice() != 0
 	if keepsPrice {
 		terms.Price, terms.Currency = a.policy.Price, a.policy.Currency
 	}
 	debtLimit, _ := b.debtLimit(a)
+	card := a.terms.GetPaymentReference()
+	if op.GetThreshold() != 0 {
+		card = op.GetPaymentReference()
+	}
+	resumesInVain := op.GetResume() && !op.GetRetryCard() && !a.paused && slices.Contains(a.cards.dead, card)
 	switch room := a.ceiling - a.floor + debtLimit; {
 	case op.GetOff():
-		a.policy, a.paused, a.removedAt = nil, a.disputed, b.now
+		a.policy, a.paused, a.removedAt, a.cards.approvedDebt = nil, a.disputed, b.now, 0
 	case op.GetThreshold() == 0 && a.policy == nil && !a.paused && !a.hasDeadCard():
 		return refuse(ballastv1.ResultCode_RESULT_CODE_UNKNOWN_TOP_UP)
 	case op.GetThreshold() == 0, proto.Equal(terms, a.policy):
@@ -99,6 +107,7 @@ func (b *Books) setTopUpPolicy(op *ballastv1.SetTopUpPolicy) Answer {
 		return refuse(ballastv1.ResultCode_RESULT_CODE_CONFLICTING_TERMS)
 	case a.ceiling != math.MaxInt64 && op.GetAmount() > room:
 		return Answer{Code: ballastv1.ResultCode_RESULT_CODE_CEILING_EXCEEDED, Available: room}
+	case resumesInVain:
 	case dropsFromPolicy(op, a.policy):
 		return refuse(dropsTerms)
 	default:
@@ -115,12 +124,24 @@ func (b *Books) setTopUpPolicy(op *ballastv1.SetTopUpPolicy) Answer {
 			b.topUps[a.openTopUp] = t
 		}
 	}
+	if resumesInVain {
+		return refuse(ballastv1.ResultCode_RESULT_CODE_FINAL_DECLINE)
+	}
+	b.endObstacles(a, op)
+	return b.changed(a, ballastv1.EntryKind_ENTRY_KIND_TOP_UP_POLICY_SET)
+}
+
+func (b *Books) endObstacles(a *account, op *ballastv1.SetTopUpPolicy) {
 	if op.GetResume() {
 		a.paused, a.disputed, a.declined = false, false, declined{}
-		isResumed := func(card string) bool { return card == a.terms.GetPaymentReference() }
-		a.cards.dead = slices.DeleteFunc(slices.Clone(a.cards.dead), isResumed)
 	}
-	return b.changed(a, ballastv1.EntryKind_ENTRY_KIND_TOP_UP_POLICY_SET)
+	if op.GetRetryCard() {
+		isRetried := func(card string) bool { return card == a.terms.GetPaymentReference() }
+		a.cards.dead, a.declined = slices.DeleteFunc(slices.Clone(a.cards.dead), isRetried), declined{}
+	}
+	if op.GetCollectDebt() && a.policy != nil {
+		a.cards.approvedDebt = max(0, -b.Available(a.id))
+	}
 }
 
 // followTopUp takes the entry of a top-up that the store has opened or cancelled by itself.
@@ -136,10 +157,10 @@ func (b *Books) followTopUp(e *ballastv1.Entry) error {
 		a.openTopUp = ""
 		return nil
 	}
-	if a.frozen || a.suspended || a.paused || a.declined.restsUntil > b.now || a.hasDeadCard() || a.exceedsSum(16) {
+	if a.frozen || a.suspended || a.paused || a.declined.restsUntil > b.now || a.hasDeadCard() || a.exceedsSum() {
 		return fmt.Errorf("a top-up is opened while the card must rest: %v", e)
 	}
-	if b.owesTooMuch(a) {
+	if b.owesTooMuch(a, a.cards.approvedDebt) {
 		return fmt.Errorf("a top-up is opened for a debt above three top-ups: %v", e)
 	}
 	hasTerms := e.GetTopUp().GetAmount() == a.policy.GetAmount() && e.GetTopUp().GetPrice() == a.policy.GetPrice()
@@ -167,9 +188,9 @@ func (b *Books) followHeldBack(e *ballastv1.Entry) error {
 	case ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_GRANTS:
 		isThere = a.policy.GetPrice() != 0
 	case ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_DEBT:
-		isThere = b.owesTooMuch(a)
+		isThere = b.owesTooMuch(a, 0)
 	case ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_SUM_CAP:
-		isThere = a.exceedsSum(len(a.cards.paid))
+		isThere = a.exceedsSum()
 	default:
 		isThere = a.policy.GetAmount() > b.ceilingRoom(a.id)
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/ballastdb/ballast/internal/feature"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/timetext"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
 // finisher is one run of ballast cluster finish-restore. Each of its steps finds out from the
@@ -207,9 +208,23 @@ func (f *finisher) raises(ctx context.Context) ([]step, error) {
 		return nil, nil
 	}
 	return []step{{fmt.Sprintf("raise the cluster version from %d to %d", version, wanted), func(ctx context.Context) error {
-		_, _, err := f.c.Operator().RaiseClusterVersion(ctx, wanted)
-		return cli.OperatorError(err)
+		return f.raiseTo(ctx, wanted)
 	}}}, nil
+}
+
+// raiseTo keeps every debt limit. Above the floor it only repeats a raise of the old history, where
+// the operator has chosen already. A limit that was removed there goes with its dropped entry.
+func (f *finisher) raiseTo(ctx context.Context, version uint32) error {
+	ledgers, err := f.c.Ledgers(ctx)
+	if err != nil {
+		return err
+	}
+	request := &ballastv1.RaiseClusterVersionRequest{Version: version}
+	for _, l := range ledgers {
+		request.KeepDebtLimits = append(request.KeepDebtLimits, l.GetName())
+	}
+	_, err = f.c.Operator().Raise(ctx, request)
+	return cli.OperatorError(err)
 }
 
 // handOver reports, asks for the decisions about tokens and workers, and says what comes next.

@@ -17,6 +17,7 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	"github.com/ballastdb/ballast/internal/render"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
 // membershipView is a member's role in the cluster, in JSON.
@@ -81,12 +82,14 @@ func newClusterBootstrapCommand(a *cli.App) *cobra.Command {
 }
 
 func newClusterRaiseVersionCommand(a *cli.App) *cobra.Command {
+	var keep []string
 	cmd := &cobra.Command{
 		Use:   "raise-version [VERSION]",
 		Short: "Switch to the newest formats that all members support",
 		Long: "Raise the cluster version to the newest that every member's program supports, or to VERSION. This cannot be undone. " +
-			"A program that lacks the new version cannot start. The exit code is 1 if a member's program is too old.",
-		Example: "  ballast cluster raise-version",
+			"A program that lacks the new version cannot start. The exit code is 1 if a member's program is too old, " +
+			"or if a ledger has the debt limit 0, and you have neither removed nor kept it.",
+		Example: "  ballast cluster raise-version\n  ballast cluster raise-version --keep-debt-limit trials",
 		Args:    cli.Args("[VERSION]"),
 	}
 	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
@@ -97,12 +100,12 @@ func newClusterRaiseVersionCommand(a *cli.App) *cobra.Command {
 				return cli.Usagef("VERSION %q: want a whole number of 1 or more, such as 2", args[0])
 			}
 		}
-		before, after, err := c.Operator().RaiseClusterVersion(ctx, uint32(wanted))
+		answer, err := c.Operator().Raise(ctx, &ballastv1.RaiseClusterVersionRequest{Version: uint32(wanted), KeepDebtLimits: keep})
 		if err != nil {
 			return cli.OperatorError(err)
 		}
-		view := clusterVersionView{Before: before, Version: after}
-		if err := a.Write(view.grid(), view); err != nil || wanted > 0 {
+		before, after := answer.GetBefore(), answer.GetVersion()
+		if err := showRaise(a, clusterVersionView{Before: before, Version: after}, answer); err != nil || wanted > 0 {
 			return err
 		}
 		why := viewStatus(c.Operator().StatusOfAll(ctx)).heldBack(after)
@@ -114,6 +117,7 @@ func newClusterRaiseVersionCommand(a *cli.App) *cobra.Command {
 		}
 		return nil
 	})
+	cmd.Flags().StringSliceVar(&keep, "keep-debt-limit", nil, "`ledgers` whose debt limit of 0 you want, so that they go on writing costs off")
 	return cmd
 }
 
@@ -196,8 +200,7 @@ func newClusterUpgradeCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		view := clusterVersionView{Program: o.To, Before: result.Before, Version: result.After}
-		return a.Write(view.grid(), view)
+		return showRaise(a, clusterVersionView{Program: o.To, Before: result.Before, Version: result.After}, result.Raise)
 	})
 	flags := cmd.Flags()
 	flags.StringVar(&o.To, "to", "", "`version` of the package to install")
@@ -207,12 +210,25 @@ func newClusterUpgradeCommand(a *cli.App) *cobra.Command {
 	return cmd
 }
 
+// showRaise shows the versions, and the accounts that the raise has listed.
+func showRaise(a *cli.App, view clusterVersionView, answer *ballastv1.RaiseClusterVersionResponse) error {
+	view.OwnDebtLimits, view.LimitedTopUps = answer.GetOwnDebtLimits().GetIds(), answer.GetLimitedTopUps().GetIds()
+	err := a.Write(view.grid(), view)
+	for _, line := range upgrade.RaiseNotes(answer) {
+		a.Note("%s", line)
+	}
+	return err
+}
+
 // clusterVersionView is the cluster version in JSON.
 type clusterVersionView struct {
 	// Program is the version that every member runs; empty if it was not checked.
 	Program string `json:"program,omitempty"`
 	Before  uint32 `json:"cluster_version_before"`
 	Version uint32 `json:"cluster_version"`
+	// OwnDebtLimits and LimitedTopUps have the accounts that the raise to version 14 lists.
+	OwnDebtLimits []string `json:"own_debt_limits,omitempty"`
+	LimitedTopUps []string `json:"limited_top_ups,omitempty"`
 }
 
 func (v clusterVersionView) grid() *render.Grid {

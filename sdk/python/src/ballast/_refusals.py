@@ -26,6 +26,7 @@ __all__ = [
     "ExceedsGrantError",
     "ExceedsHoldError",
     "ExceedsPaymentError",
+    "FinalDeclineError",
     "ForfeitsCreditError",
     "GrantEndedError",
     "GrantExistsError",
@@ -353,3 +354,7 @@ class TopUpTooSmallError(RefusedError):
 
 class AllowanceExistsError(RefusedError):
     code = "allowance_exists"
+
+
+class FinalDeclineError(RefusedError):
+    code = "final_decline"

@@ -1015,8 +1015,9 @@ class SetTopUpPolicyOptions(TypedDict, total=False):
     """A duration, in whole seconds, up to 100 years: each top-up buys a paid grant that lasts this long. 0: it credits
     the plain balance, or with a `price` buys a grant that never ends. Text with a unit, such as "15m"."""
     resume: bool
-    """Ends a pause, a back-off and the final decline of the policy's card. With `account` alone it keeps the present
-    terms, and a policy that is off stays off. Without it, a paused policy stays paused."""
+    """Ends a pause and a back-off, but no final decline. If the card has had one and there is no pause, it is refused
+    as FINAL_DECLINE. With `account` alone it keeps the present terms, and a policy that is off stays off. Without it, a
+    paused policy stays paused."""
     merge: bool
     """Keep the terms that you leave out. `amount` and `target` replace each other. If the account has no policy,
     `back_off` is 1 hour and `key_lifetime` 23 hours. If its policy is off, a merge is refused as TOP_UP_POLICY_OFF."""
@@ -1036,6 +1037,11 @@ class SetTopUpPolicyOptions(TypedDict, total=False):
     request is invalid. To sell another amount at the same price, leave it out."""
     replace: bool
     """Remove the terms that you leave out, except `price`. Not together with `merge`. This field is not content."""
+    retry_card: bool
+    """Ends the final decline of the policy's card and a back-off, but no pause. Like `resume`, it needs no terms."""
+    collect_debt: bool
+    """Lets top-ups pay what the account owes at this moment, however large that debt is. It allows no later debt, and
+    ends no pause or wait. Like `resume`, it needs no terms."""
     reference: str
     """The caller's own reference, up to 255 bytes of UTF-8 without control characters."""
     code: int | str
@@ -2135,8 +2141,9 @@ class OperationSetTopUpPolicy(TypedDict, total=False):
     """A duration, in whole seconds, up to 100 years: each top-up buys a paid grant that lasts this long. 0: it credits
     the plain balance, or with a `price` buys a grant that never ends. Text with a unit, such as "15m"."""
     resume: bool
-    """Ends a pause, a back-off and the final decline of the policy's card. With `account` alone it keeps the present
-    terms, and a policy that is off stays off. Without it, a paused policy stays paused."""
+    """Ends a pause and a back-off, but no final decline. If the card has had one and there is no pause, it is refused
+    as FINAL_DECLINE. With `account` alone it keeps the present terms, and a policy that is off stays off. Without it, a
+    paused policy stays paused."""
     merge: bool
     """Keep the terms that you leave out. `amount` and `target` replace each other. If the account has no policy,
     `back_off` is 1 hour and `key_lifetime` 23 hours. If its policy is off, a merge is refused as TOP_UP_POLICY_OFF."""
@@ -2156,6 +2163,11 @@ class OperationSetTopUpPolicy(TypedDict, total=False):
     request is invalid. To sell another amount at the same price, leave it out."""
     replace: bool
     """Remove the terms that you leave out, except `price`. Not together with `merge`. This field is not content."""
+    retry_card: bool
+    """Ends the final decline of the policy's card and a back-off, but no pause. Like `resume`, it needs no terms."""
+    collect_debt: bool
+    """Lets top-ups pay what the account owes at this moment, however large that debt is. It allows no later debt, and
+    ends no pause or wait. Like `resume`, it needs no terms."""
     reference: str
     """The caller's own reference, up to 255 bytes of UTF-8 without control characters."""
     code: int | str
@@ -2191,7 +2203,7 @@ class OperationSettleTopUp(TypedDict, total=False):
     while a lease is active, because its worker may be charging."""
     final: bool
     """Only with DECLINED: the card must not be tried again. No top-up opens until the policy has another card, or is
-    resumed."""
+    set with `retry_card`."""
     reason: str
     """Only with DECLINED: why, such as "stolen_card". Up to 64 bytes of UTF-8 without control characters."""
     reference: str
@@ -3109,7 +3121,7 @@ class SettleTopUpOptions(TypedDict, total=False):
     while a lease is active, because its worker may be charging."""
     final: bool
     """Only with DECLINED: the card must not be tried again. No top-up opens until the policy has another card, or is
-    resumed."""
+    set with `retry_card`."""
     reason: str
     """Only with DECLINED: why, such as "stolen_card". Up to 64 bytes of UTF-8 without control characters."""
     reference: str

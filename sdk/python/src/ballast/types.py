@@ -79,6 +79,8 @@ class Effect(Record):
     "back_off". Absent if nothing holds it back."""
     warnings: list[str]
     """Sentences for people, about terms that were accepted but look like a mistake."""
+    obstacles: list[str]
+    """After a change of a top-up policy: every obstacle that remains, as in a read of the policy."""
 
 
 class Applied(Record):
@@ -662,7 +664,8 @@ class Account(Record):
     """`granted` in minor units: a whole number."""
     debt_limit: Decimal
     """How far a charge or an overrun may take `available` below 0: its own limit, or else its ledger's. With
-    `no_debt_limit` it is 0, and binds only debits and captures. A decimal of the ledger, such as "5.00"."""
+    `no_debt_limit` it is 0, and binds only debits and captures. An account with a parent shows the limit that binds its
+    root. A decimal of the ledger, such as "5.00"."""
     debt_limit_units: int
     """`debt_limit` in minor units: a whole number."""
     parent: str
@@ -866,7 +869,7 @@ class TopUpChange(Record):
     currency: str | None
     """The currency of `price`, which has its decimals. Absent: the ledger's asset."""
     final: bool | None
-    """The decline is final: this card is not tried again, unless the policy is resumed."""
+    """The decline is final: this card is not tried again, unless the policy is set with `retry_card`."""
     reason: str | None
     """Why it was declined, in the worker's words. Absent: the worker gave no reason."""
 
@@ -948,8 +951,9 @@ class SetTopUpPolicy(Record):
     """A duration, in whole seconds, up to 100 years: each top-up buys a paid grant that lasts this long. 0: it credits
     the plain balance, or with a `price` buys a grant that never ends. Text with a unit, such as "15m"."""
     resume: bool
-    """Ends a pause, a back-off and the final decline of the policy's card. With `account` alone it keeps the present
-    terms, and a policy that is off stays off. Without it, a paused policy stays paused."""
+    """Ends a pause and a back-off, but no final decline. If the card has had one and there is no pause, it is refused
+    as FINAL_DECLINE. With `account` alone it keeps the present terms, and a policy that is off stays off. Without it, a
+    paused policy stays paused."""
     price: Decimal | None
     """What the card is charged for `amount`: more than 0, in whole coins. Each top-up then buys a grant with this
     price. Not together with `target` or `source_account`. Absent: the policy keeps its price, even without `merge`, and
@@ -961,6 +965,11 @@ class SetTopUpPolicy(Record):
     Absent: it is in the ledger's asset, and is refused if that asset is no currency, or if the policy has another
     currency."""
     as_read: TopUpOffer | None
+    retry_card: bool | None
+    """Ends the final decline of the policy's card and a back-off, but no pause. Like `resume`, it needs no terms."""
+    collect_debt: bool | None
+    """Lets top-ups pay what the account owes at this moment, however large that debt is. It allows no later debt, and
+    ends no pause or wait. Like `resume`, it needs no terms."""
 
 
 class GrantValue(Record):
@@ -1368,6 +1377,9 @@ class Entry(Record):
     pauses_top_ups: bool | None
     """Present and true if this chargeback or refund has paused the account's top-ups. Absent in an entry that is older
     than cluster version 13."""
+    charged_hold: str | None
+    """The debit of a charge whose hold was not open: the id of that hold. Before cluster version 14, it is absent, and
+    such a debit has that id as its reference unless the caller gave one."""
 
 
 class GetStatementAnswer(Record):
@@ -1659,7 +1671,7 @@ class Activity(Record):
 class Result(Record):
     """Result is the final answer to one attempt of one operation."""
 
-    code: Literal["applied", "invalid", "conflict", "superseded", "too_old", "too_early", "group_refused", "unknown_ledger", "unknown_account", "ledger_exists", "account_exists", "ledger_mismatch", "account_closed", "account_frozen", "insufficient_funds", "ceiling_exceeded", "overflow", "not_empty", "limit_reached", "unknown_hold", "hold_exists", "hold_captured", "hold_voided", "hold_expired", "exceeds_hold", "same_account", "version_mismatch", "velocity_exceeded", "unknown_entry", "not_reversible", "already_reversed", "exceeds_entry", "unknown_top_up", "top_up_ended", "top_up_leased", "top_up_open", "entry_expired", "bound_exceeded", "unknown_grant", "grant_exists", "grant_ended", "too_many_grants", "spends_grants", "has_parent", "has_children", "too_many_levels", "exceeds_grant", "not_a_payment", "exceeds_payment", "currency_mismatch", "price_needed", "restricted_credit", "too_many_allowances", "unknown_cap", "too_many_caps", "daily_limit_exceeded", "hold_reserved", "allowance_off", "incomplete_terms", "conflicting_terms", "label_mismatch", "too_many_labels", "hold_mismatch", "hold_in_parts", "refund_too_late", "drops_terms", "top_up_policy_off", "forfeits_credit", "part_of_group", "top_up_too_small", "allowance_exists"]
+    code: Literal["applied", "invalid", "conflict", "superseded", "too_old", "too_early", "group_refused", "unknown_ledger", "unknown_account", "ledger_exists", "account_exists", "ledger_mismatch", "account_closed", "account_frozen", "insufficient_funds", "ceiling_exceeded", "overflow", "not_empty", "limit_reached", "unknown_hold", "hold_exists", "hold_captured", "hold_voided", "hold_expired", "exceeds_hold", "same_account", "version_mismatch", "velocity_exceeded", "unknown_entry", "not_reversible", "already_reversed", "exceeds_entry", "unknown_top_up", "top_up_ended", "top_up_leased", "top_up_open", "entry_expired", "bound_exceeded", "unknown_grant", "grant_exists", "grant_ended", "too_many_grants", "spends_grants", "has_parent", "has_children", "too_many_levels", "exceeds_grant", "not_a_payment", "exceeds_payment", "currency_mismatch", "price_needed", "restricted_credit", "too_many_allowances", "unknown_cap", "too_many_caps", "daily_limit_exceeded", "hold_reserved", "allowance_off", "incomplete_terms", "conflicting_terms", "label_mismatch", "too_many_labels", "hold_mismatch", "hold_in_parts", "refund_too_late", "drops_terms", "top_up_policy_off", "forfeits_credit", "part_of_group", "top_up_too_small", "allowance_exists", "final_decline"]
     """The outcome."""
     replayed: bool
     """True if the operation was answered before this request, and this repeats that answer."""
@@ -1982,10 +1994,14 @@ class GetTopUpPolicyAnswer(Record):
     """What has caused the pause: "refund" or "chargeback". Absent if there is no pause, or if it began before cluster
     version 12."""
     final_decline: bool | None
-    """The policy's card has had a final decline. No top-up opens until the card changes, or the policy is resumed."""
+    """The policy's card has had a final decline. No top-up opens until the card changes, or the policy is set with
+    `retry_card`."""
     decline_reason: str | None
     """The reason for the account's last decline. Absent if it had none, if it was that of another card, or if a success
-    or a resume has followed."""
+    has followed, or the card may be tried afresh."""
+    obstacles: list[str]
+    """Every obstacle that waiting does not end, even while the account is not below its threshold: "paused",
+    "final_decline", "source", "debt" and "frozen". These are names of TopUpObstacle."""
 
 
 class AppliedAmount(Applied):

@@ -21,6 +21,7 @@ import io.github.ballastdb.exception.ExceedsEntryException;
 import io.github.ballastdb.exception.ExceedsGrantException;
 import io.github.ballastdb.exception.ExceedsHoldException;
 import io.github.ballastdb.exception.ExceedsPaymentException;
+import io.github.ballastdb.exception.FinalDeclineException;
 import io.github.ballastdb.exception.ForfeitsCreditException;
 import io.github.ballastdb.exception.GrantEndedException;
 import io.github.ballastdb.exception.GrantExistsException;
@@ -145,6 +146,7 @@ final class Refusals {
       case "part_of_group" -> new PartOfGroupException(problem, null);
       case "top_up_too_small" -> new TopUpTooSmallException(problem, null);
       case "allowance_exists" -> new AllowanceExistsException(problem, null);
+      case "final_decline" -> new FinalDeclineException(problem, null);
       default -> otherwise;
     };
   }

@@ -133,8 +133,8 @@ public final class Account extends Model {
   public BigInteger getGrantedUnits() { return grantedUnits; }
 
   /** How far a charge or an overrun may take <code>available</code> below 0: its own limit, or else its ledger's.
-   * With <code>no_debt_limit</code> it is 0, and binds only debits and captures. A decimal of the ledger, such
-   * as "5.00". */
+   * With <code>no_debt_limit</code> it is 0, and binds only debits and captures. An account with a parent shows
+   * the limit that binds its root. A decimal of the ledger, such as "5.00". */
   public BigDecimal getDebtLimit() { return debtLimit; }
 
   /** <code>debt_limit</code> in minor units: a whole number. */

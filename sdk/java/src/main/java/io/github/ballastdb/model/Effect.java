@@ -24,6 +24,7 @@ public final class Effect extends Model {
   @SerializedName("rests_until") private Instant restsUntil;
   @SerializedName("held_back") private String heldBack;
   @SerializedName("warnings") private List<String> warnings = List.of();
+  @SerializedName("obstacles") private List<String> obstacles = List.of();
 
   /** The credit and the money that moved, one for each currency. The first has the credit. */
   public List<CreditChange> getChanges() { return changes; }
@@ -71,4 +72,7 @@ public final class Effect extends Model {
 
   /** Sentences for people, about terms that were accepted but look like a mistake. */
   public List<String> getWarnings() { return warnings; }
+
+  /** After a change of a top-up policy: every obstacle that remains, as in a read of the policy. */
+  public List<String> getObstacles() { return obstacles; }
 }

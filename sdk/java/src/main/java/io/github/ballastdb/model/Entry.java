@@ -77,6 +77,7 @@ public final class Entry extends Model {
   @SerializedName("uncharged_units") private BigInteger unchargedUnits;
   @SerializedName("held_back") private TopUpHeldBack heldBack;
   @SerializedName("pauses_top_ups") private boolean pausesTopUps;
+  @SerializedName("charged_hold") private String chargedHold;
 
   /** The account that the entry is about: the subaccount that spent, the sender of a transfer, or else the
    * customer. */
@@ -291,4 +292,8 @@ public final class Entry extends Model {
   /** Present and true if this chargeback or refund has paused the account's top-ups. Absent in an entry that is
    * older than cluster version 13. */
   public boolean getPausesTopUps() { return pausesTopUps; }
+
+  /** The debit of a charge whose hold was not open: the id of that hold. Before cluster version 14, it is absent,
+   * and such a debit has that id as its reference unless the caller gave one. */
+  public String getChargedHold() { return chargedHold; }
 }

@@ -6,6 +6,7 @@ import io.github.ballastdb.Model;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.time.Instant;
+import java.util.List;
 
 /** GetTopUpPolicyResponse has an account's policy and the state of its top-ups. */
 public final class GetTopUpPolicyAnswer extends Model {
@@ -27,6 +28,7 @@ public final class GetTopUpPolicyAnswer extends Model {
   @SerializedName("paused_by") private String pausedBy;
   @SerializedName("final_decline") private boolean finalDecline;
   @SerializedName("decline_reason") private String declineReason;
+  @SerializedName("obstacles") private List<String> obstacles = List.of();
 
   public SetTopUpPolicy getPolicy() { return policy; }
 
@@ -79,10 +81,15 @@ public final class GetTopUpPolicyAnswer extends Model {
    * cluster version 12. */
   public String getPausedBy() { return pausedBy; }
 
-  /** The policy's card has had a final decline. No top-up opens until the card changes, or the policy is resumed. */
+  /** The policy's card has had a final decline. No top-up opens until the card changes, or the policy is set with
+   * <code>retry_card</code>. */
   public boolean getFinalDecline() { return finalDecline; }
 
   /** The reason for the account's last decline. Absent if it had none, if it was that of another card, or if a
-   * success or a resume has followed. */
+   * success has followed, or the card may be tried afresh. */
   public String getDeclineReason() { return declineReason; }
+
+  /** Every obstacle that waiting does not end, even while the account is not below its threshold: "paused",
+   * "final_decline", "source", "debt" and "frozen". These are names of TopUpObstacle. */
+  public List<String> getObstacles() { return obstacles; }
 }

@@ -32,6 +32,8 @@ public final class SetTopUpPolicy extends Model {
   @SerializedName("price_units") private BigInteger priceUnits;
   @SerializedName("currency") private String currency;
   @SerializedName("as_read") private TopUpOffer asRead;
+  @SerializedName("retry_card") private boolean retryCard;
+  @SerializedName("collect_debt") private boolean collectDebt;
 
   /** The account to top up. */
   public String getAccount() { return account; }
@@ -103,8 +105,9 @@ public final class SetTopUpPolicy extends Model {
    * such as "15m". */
   public Duration getExpiresIn() { return expiresIn; }
 
-  /** Ends a pause, a back-off and the final decline of the policy's card. With <code>account</code> alone it keeps
-   * the present terms, and a policy that is off stays off. Without it, a paused policy stays paused. */
+  /** Ends a pause and a back-off, but no final decline. If the card has had one and there is no pause, it is
+   * refused as FINAL_DECLINE. With <code>account</code> alone it keeps the present terms, and a policy that is
+   * off stays off. Without it, a paused policy stays paused. */
   public boolean getResume() { return resume; }
 
   /** What the card is charged for <code>amount</code>: more than 0, in whole coins. Each top-up then buys a grant
@@ -122,4 +125,12 @@ public final class SetTopUpPolicy extends Model {
   public String getCurrency() { return currency; }
 
   public TopUpOffer getAsRead() { return asRead; }
+
+  /** Ends the final decline of the policy's card and a back-off, but no pause. Like <code>resume</code>, it needs
+   * no terms. */
+  public boolean getRetryCard() { return retryCard; }
+
+  /** Lets top-ups pay what the account owes at this moment, however large that debt is. It allows no later debt,
+   * and ends no pause or wait. Like <code>resume</code>, it needs no terms. */
+  public boolean getCollectDebt() { return collectDebt; }
 }

@@ -64,7 +64,7 @@ public final class TopUpChange extends Model {
   /** The currency of <code>price</code>, which has its decimals. Absent: the ledger's asset. */
   public String getCurrency() { return currency; }
 
-  /** The decline is final: this card is not tried again, unless the policy is resumed. */
+  /** The decline is final: this card is not tried again, unless the policy is set with <code>retry_card</code>. */
   public boolean getFinal() { return finalValue; }
 
   /** Why it was declined, in the worker's words. Absent: the worker gave no reason. */

@@ -37,6 +37,8 @@ public final class SetTopUpPolicyParams extends Params {
   public String getCurrency() { return get("currency"); }
   public AsReadParams getAsRead() { return get("as_read"); }
   public Boolean getReplace() { return get("replace"); }
+  public Boolean getRetryCard() { return get("retry_card"); }
+  public Boolean getCollectDebt() { return get("collect_debt"); }
   public String getReference() { return get("reference"); }
   public String getCode() { return get("code"); }
   public Instant getEventTime() { return get("event_time"); }
@@ -111,8 +113,9 @@ public final class SetTopUpPolicyParams extends Params {
      * such as "15m". */
     public Builder setExpiresIn(Duration value) { return set("expires_in", value); }
 
-    /** Ends a pause, a back-off and the final decline of the policy's card. With <code>account</code> alone it keeps
-     * the present terms, and a policy that is off stays off. Without it, a paused policy stays paused. */
+    /** Ends a pause and a back-off, but no final decline. If the card has had one and there is no pause, it is
+     * refused as FINAL_DECLINE. With <code>account</code> alone it keeps the present terms, and a policy that is
+     * off stays off. Without it, a paused policy stays paused. */
     public Builder setResume(boolean value) { return set("resume", value); }
 
     /** Keep the terms that you leave out. <code>amount</code> and <code>target</code> replace each other. If the
@@ -143,6 +146,14 @@ public final class SetTopUpPolicyParams extends Params {
     /** Remove the terms that you leave out, except <code>price</code>. Not together with <code>merge</code>. This
      * field is not content. */
     public Builder setReplace(boolean value) { return set("replace", value); }
+
+    /** Ends the final decline of the policy's card and a back-off, but no pause. Like <code>resume</code>, it needs
+     * no terms. */
+    public Builder setRetryCard(boolean value) { return set("retry_card", value); }
+
+    /** Lets top-ups pay what the account owes at this moment, however large that debt is. It allows no later debt,
+     * and ends no pause or wait. Like <code>resume</code>, it needs no terms. */
+    public Builder setCollectDebt(boolean value) { return set("collect_debt", value); }
 
     /** The caller's own reference, up to 255 bytes of UTF-8 without control characters. */
     public Builder setReference(String value) { return set("reference", value); }

@@ -42,7 +42,7 @@ public final class SettleTopUpParams extends Params {
     public Builder setLease(long value) { return set("lease", value); }
 
     /** Only with DECLINED: the card must not be tried again. No top-up opens until the policy has another card, or is
-     * resumed. */
+     * set with <code>retry_card</code>. */
     public Builder setFinal(boolean value) { return set("final", value); }
 
     /** Only with DECLINED: why, such as "stolen_card". Up to 64 bytes of UTF-8 without control characters. */

@@ -1,0 +1,4 @@
+package feature
+
+// FinalDeclinesStay is the cluster version from which resuming a top-up policy ends no final decline.
+const FinalDeclinesStay = 14
