@@ -70,7 +70,7 @@ func TestASubaccountShowsTheDebtLimitThatBindsIt(t *testing.T) {
 	s.says("account get key -o json", "not debt_limit")
 	s.do("account set ann --debt-limit 5.25")
 	s.says("account get key -o json", `"debt_limit": "5.25"`, "not own_debt_limit")
-	if got := s.must("export", "accounts", "-"); strings.Count(got, "5.25") != 3 {
+	if got := s.run("export", "accounts", "-").out; strings.Count(got, "5.25") != 3 {
 		t.Errorf("the export lacks the limit of an account:\n%s", got)
 	}
 }

@@ -82,7 +82,7 @@ func TestResumingAfterAChargebackLeavesAStolenCardAlone(t *testing.T) {
 	if id := openTopUpOf(t, s, "ann"); id != "" {
 		t.Fatalf("the top-up %s is open on the stolen card", id)
 	}
-	s.says("topup policy ann --retry-card", "applied", "not final decline")
+	s.says("topup policy ann --retry-card", "applied", "not has had a final decline")
 	if openTopUpOf(t, s, "ann") == "" {
 		t.Error("the advice opens no top-up")
 	}
@@ -90,7 +90,7 @@ func TestResumingAfterAChargebackLeavesAStolenCardAlone(t *testing.T) {
 
 func TestRetryingACardEndsNoPause(t *testing.T) {
 	s := chargeBackStolenCard(t, fsm.SupportedVersion)
-	s.says("topup policy ann --retry-card", "applied", "is paused", "not final decline")
+	s.says("topup policy ann --retry-card", "applied", "is paused", "not has had a final decline")
 	s.says("topup list", "not open ")
 }
 

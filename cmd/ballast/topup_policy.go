@@ -25,9 +25,9 @@ import (
 const topUpPolicyHelp = `Show the rule for topping up an account, or set it with --below and --charge or --up-to.
 A rule keeps the terms that you do not give.
 
-When spending leaves less than --below available, the cluster opens a top-up. A worker then charges the customer and reports the
-result: the package client/topup, or ballast topup lease and settle. Taking a payment back pauses the rule until --resume.
-After 8 declines in a row, the card is tried again only if the customer has also spent something since.`
+When spending leaves less than --below available, the cluster opens a top-up for ballast topup worker to charge.
+Taking a payment back pauses the rule until --resume. A final decline needs --retry-card, and a large debt --collect-debt.
+After 8 declines in a row, a try also waits for new spending.`
 
 // policyFlags are the settings of a policy.
 type policyFlags struct {

@@ -56,6 +56,7 @@ func TestEveryFieldOfRevenueIsCarried(t *testing.T) {
 func TestEveryFieldOfAnEffectIsCarried(t *testing.T) {
 	effect := filled[format.Effect]()
 	effect.Policy.HeldBack = uint8(ledger.ObstacleSource)
+	effect.Policy.Obstacles = 1 << ledger.ObstacleSource
 	check := func(opposite ...string) {
 		protofields.CheckConverter(t, effect, func(e format.Effect) *ballastv1.Effect { return effectProto(&e) },
 			append(opposite, "room", "forfeited", "reinstated", "warnings")...) // addEffect adds these four
