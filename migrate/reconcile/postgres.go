@@ -5,8 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"hash/maphash"
 	"iter"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -51,46 +53,84 @@ func (p *Postgres) Rows(ctx context.Context) iter.Seq2[Row, error] {
 			yield(Row{}, err)
 			return
 		}
-		for i, row := range rows {
-			if !yield(Row{Account: row.account, Balance: row.balance, Empty: row.balance == "", Place: fmt.Sprintf("row %d", i+1)}, nil) {
+		for n := 1; rows != ""; n++ {
+			row := Row{Place: fmt.Sprintf("row %d", n)}
+			row.Account, rows, _ = strings.Cut(rows, endOfCell)
+			row.Balance, rows, _ = strings.Cut(rows, endOfCell)
+			row.Empty = row.Balance == ""
+			if !yield(row, nil) {
 				return
 			}
 		}
 	}
 }
 
-type queried struct{ account, balance string }
+const (
+	// endOfCell cannot be part of a text in PostgreSQL.
+	endOfCell = "\x00"
+	// maxRepeats is how many rows may name an account again. A few are listed as bad rows. More
+	// mean that the query reads payments instead of balances, which may not fit into memory.
+	maxRepeats = 10_000
+	// watchedAccounts limits the memory for finding repeats. Only the first accounts are watched.
+	watchedAccounts = 1_000_000
+)
 
-// read returns all rows, and waits out an outage. If no server answers the first attempt, it fails
-// at once, because the address is probably wrong.
-func (p *Postgres) read(ctx context.Context) ([]queried, error) {
+// rowBuffer keeps the cells of all rows in one text, which takes a fraction of a slice's memory.
+type rowBuffer struct {
+	cells    strings.Builder
+	accounts map[uint64]bool // their hashes
+	repeats  int
+}
+
+var accountSeed = maphash.MakeSeed()
+
+func (b *rowBuffer) add(_ int, cells [][]byte) error {
+	if account := maphash.Bytes(accountSeed, cells[0]); b.accounts[account] {
+		b.repeats++
+	} else if len(b.accounts) < watchedAccounts {
+		b.accounts[account] = true
+	}
+	if b.repeats > maxRepeats {
+		return fmt.Errorf("the query repeats its accounts, such as %.80q, in more than %d rows. "+
+			"Return one row for each account. For a table of changes, use sum() and GROUP BY", cells[0], maxRepeats)
+	}
+	for _, cell := range cells {
+		b.cells.Write(cell)
+		b.cells.WriteString(endOfCell)
+	}
+	return nil
+}
+
+// read returns the cells of all rows, and waits out an outage. If no server answers the first
+// attempt, it fails at once, because the address is probably wrong.
+func (p *Postgres) read(ctx context.Context) (string, error) {
 	timeout := cmp.Or(p.outageTimeout, max(outage, p.Timeout))
 	var since time.Time
 	var told string
 	for pause := 100 * time.Millisecond; ; pause = min(2*pause, 2*time.Second) {
-		var rows []queried
-		err := p.each(ctx, func(row queried) { rows = append(rows, row) })
+		rows := rowBuffer{accounts: map[uint64]bool{}}
+		err := p.each(ctx, rows.add)
 		switch {
 		case err == nil:
-			return rows, nil
+			return rows.cells.String(), nil
 		case ctx.Err() != nil, !postgres.Interrupted(err), since.IsZero() && postgres.NotConnected(err):
-			return nil, err
+			return "", err
 		case since.IsZero():
 			since = time.Now()
 		case time.Since(since) >= timeout:
-			return nil, fmt.Errorf("gave up after %s: %s: %w", timeout, postgres.Reason(err), err)
+			return "", fmt.Errorf("gave up after %s: %s: %w", timeout, postgres.Reason(err), err)
 		}
 		if reason := postgres.Reason(err); p.Note != nil && reason != told {
 			p.Note(fmt.Sprintf("waiting for the database, %s at most: %s: %v", timeout, reason, err))
 			told = reason
 		}
 		if err := wait.For(ctx, pause); err != nil {
-			return nil, err
+			return "", err
 		}
 	}
 }
 
-func (p *Postgres) each(ctx context.Context, yield func(queried)) error {
+func (p *Postgres) each(ctx context.Context, yield func(n int, cells [][]byte) error) error {
 	connecting, cancel := context.WithTimeout(ctx, p.Timeout)
 	connection, err := postgres.Connect(connecting, p.Connect)
 	cancel()
@@ -103,18 +143,15 @@ func (p *Postgres) each(ctx context.Context, yield func(queried)) error {
 		defer cancel()
 		_ = conn.Close(timed) // nothing was changed
 	}()
-	if err := conn.Exec(ctx, "begin isolation level repeatable read read only").Close(); err != nil {
+	if err := conn.Exec(ctx, BeginSnapshot).Close(); err != nil {
 		return err
 	}
 	if p.AsOf != "" {
 		if err := p.asOf(ctx, conn); err != nil {
-			return err
+			return ExplainRowSecurity(err, conn, p.AsOf)
 		}
 	}
-	return eachRow(ctx, conn, p.Query, 2, func(_ int, cells [][]byte) error {
-		yield(queried{account: string(cells[0]), balance: string(cells[1])})
-		return nil
-	})
+	return ExplainRowSecurity(eachRow(ctx, conn, p.Query, 2, yield), conn, p.Query)
 }
 
 func (p *Postgres) asOf(ctx context.Context, conn *pgconn.PgConn) error {
@@ -133,11 +170,14 @@ func (p *Postgres) asOf(ctx context.Context, conn *pgconn.PgConn) error {
 }
 
 // eachRow runs one query and yields its rows, numbered from 1. The cells are the server's own text,
-// so numbers of any type have all their digits.
+// so numbers of any type have all their digits. After an error, the caller must close the
+// connection, which spares reading the remaining rows.
 func eachRow(ctx context.Context, conn *pgconn.PgConn, query string, columns int, yield func(n int, cells [][]byte) error) error {
 	results := conn.Exec(ctx, query)
-	err := nextResult(results, columns, yield)
-	return cmp.Or(err, results.Close())
+	if err := nextResult(results, columns, yield); err != nil {
+		return err
+	}
+	return results.Close()
 }
 
 func nextResult(results *pgconn.MultiResultReader, columns int, yield func(n int, cells [][]byte) error) error {

@@ -35,20 +35,22 @@ func TestPostgres(t *testing.T) {
 		"an error in the end": {"SELECT id, 1 / (cents - 1250) FROM accounts ORDER BY cents", "", "division by zero"},
 		"two queries":         {"SELECT id, cents FROM accounts LIMIT 1; SELECT 1", "", "more than one query"},
 		"a change":            {"DELETE FROM accounts RETURNING id, cents", "", "read-only transaction"},
+		"some repeats":        {"SELECT 'a', generate_series(1, 10001)", "", "a=10001 | 0"},
+		"many repeats":        {"SELECT 'a', generate_series(1, 30000000000)", "", "repeats its accounts"},
 		"no position":         {"SELECT id, cents FROM accounts", "SELECT sequence FROM position WHERE false", "returns 0 rows"},
 		"a position of none":  {"SELECT id, cents FROM accounts", "SELECT 0", "expected a sequence number"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			book := &Postgres{Connect: connect, Query: c.query, AsOf: c.position, Timeout: time.Minute}
-			got := ""
+			var all strings.Builder
 			for row, err := range book.Rows(t.Context()) {
 				if err != nil {
-					got = err.Error()
+					all.WriteString(err.Error())
 					break
 				}
-				got += row.Account + "=" + row.Balance + " "
+				all.WriteString(row.Account + "=" + row.Balance + " ")
 			}
-			got += fmt.Sprintf("| %d", book.Sequence())
+			got := fmt.Sprintf("%s| %d", all.String(), book.Sequence())
 			if !strings.Contains(got, c.want) {
 				t.Errorf("%q, want %q", got, c.want)
 			}
@@ -65,6 +67,25 @@ func TestPostgres(t *testing.T) {
 	for _, err := range nowhere.Rows(t.Context()) {
 		if err == nil {
 			t.Error("rows from a server that is not there")
+		}
+	}
+}
+
+func TestRowSecurity(t *testing.T) {
+	admin := pgtest.Start(t).Database(t, "billing")
+	pgtest.Do(t, admin, `CREATE ROLE "Reader" LOGIN`, "CREATE TABLE open AS SELECT 'a' id, 1 n", "CREATE TABLE secured AS TABLE open",
+		"ALTER TABLE secured ENABLE ROW LEVEL SECURITY", "CREATE TABLE closed AS TABLE open", `GRANT SELECT ON open, secured TO "Reader"`)
+	reader := strings.Replace(admin, "user=postgres", "user=Reader", 1)
+	for _, c := range []struct {
+		query, position string
+		offersView      bool
+	}{{"TABLE secured;", "", true}, {"TABLE open", "SELECT n FROM secured", true}, {"TABLE closed", "", false}} {
+		var failure error
+		for _, err := range (&Postgres{Connect: reader, Query: c.query, AsOf: c.position, Timeout: time.Minute}).Rows(t.Context()) {
+			failure = err
+		}
+		if failure == nil || strings.Contains(failure.Error(), `TO "Reader";`) != c.offersView {
+			t.Errorf("%+v: %v", c, failure)
 		}
 	}
 }
