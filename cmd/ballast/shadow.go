@@ -230,6 +230,14 @@ func shadowSummary(r *shadow.Report) string {
 	if uint64(len(r.Differences)) < r.Total() {
 		text += fmt.Sprintf(" The newest %d are listed.", len(r.Differences))
 	}
+	switch {
+	case r.Refusals > 0:
+		text += fmt.Sprintf(" The changes include %s.", render.Count(r.Refusals, "refusal", "refusals"))
+	case r.Source == shadow.PostgresName:
+		text += " No refusal was compared, so a wrong refusal would not show. Queue each refusal after its rollback, in a new transaction."
+	default:
+		text += " No refusal was compared, so a wrong refusal would not show. Queue each refusal too."
+	}
 	if r.Unchecked > 0 {
 		text += fmt.Sprintf(" Because of gaps, %s not compared.", render.Count(r.Unchecked, "balance was", "balances were"))
 	}

@@ -24,6 +24,9 @@ type account struct {
 	Balance int64
 	// Version is 0 if the account does not exist.
 	Version uint64
+	// Lowest is the balance at which a debt limit cuts a charge short. For an account that does not
+	// exist yet it is 0, the earliest that its ledger's limit can do so.
+	Lowest int64 `json:",omitempty"`
 	// Stale means that the balance may lack changes for a known reason, so it is copied silently.
 	Stale bool `json:",omitempty"`
 }
@@ -48,8 +51,8 @@ type comparison struct {
 	*shadow
 	lanes []*lane
 
-	compared, retries, unordered, copied uint64
-	differences                          []Difference
+	compared, refused, retries, unordered, copied uint64
+	differences                                   []Difference
 	// agree says for each account whether it agrees after the batch, or cannot be compared.
 	agree map[string]bool
 }
@@ -170,7 +173,8 @@ func (c *comparison) nextRequest() (runs [][]attempt, ops []*ballastv1.Operation
 
 // nextRun returns the operations that a lane can send at once. Each demands the version that the
 // account has if Ballast has agreed so far. After the first disagreement, the others are therefore
-// refused without using their ids. That holds only if no change follows an expected refusal.
+// refused without using their ids. That holds only if no change follows an expected refusal, and
+// nothing follows a charge that a debt limit may cut short: the version does not show the amount.
 func (c *comparison) nextRun(l *lane) (run []attempt) {
 	balance, version, refused := l.Balance, l.Version, false
 	for i, s := range l.steps {
@@ -196,6 +200,9 @@ func (c *comparison) nextRun(l *lane) (run []attempt) {
 			version++
 		}
 		run, refused = append(run, a), !a.applies
+		if r != nil && r.Operation == charge && r.Before-r.Amount < l.Lowest {
+			break
+		}
 	}
 	return run
 }
@@ -236,6 +243,9 @@ func (c *comparison) judgeRun(ctx context.Context, run []attempt, results []*bal
 func (c *comparison) judge(ctx context.Context, s step, moved int64, result *ballastv1.Result) error {
 	c.compared++
 	r := s.record
+	if r.isRefused() && r.Amount > 0 && s.retry == noRetry {
+		c.refused++
+	}
 	agrees := moved == r.After-r.Before
 	switch {
 	case r.isRefused() && !agrees && s.retry == noRetry:

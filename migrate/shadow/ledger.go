@@ -91,7 +91,9 @@ func (s *shadow) prepare(ctx context.Context, b batch) (*work, error) {
 			return nil, err
 		}
 		for _, a := range answer.GetAccounts() {
-			w.Accounts[a.GetId()] = account{Balance: a.GetPosted(), Version: a.GetVersion(), Stale: w.Accounts[a.GetId()].Stale}
+			w.Accounts[a.GetId()] = account{
+				Balance: a.GetPosted(), Version: a.GetVersion(), Lowest: a.GetFloor() - a.GetDebtLimit(), Stale: w.Accounts[a.GetId()].Stale,
+			}
 		}
 	}
 	return w, nil

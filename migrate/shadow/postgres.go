@@ -2,7 +2,9 @@ package shadow
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -15,7 +17,12 @@ import (
 // Postgres is a database whose transactions add their changes to the table ballast_shadow.queue.
 //
 // Commits overtake each other, so no number says which rows are done. The shadow deletes them
-// instead. The rows of one account are in order, because they are numbered under its lock.
+// instead. A row's number is its time, followed by its session's id. The rows of one account are in
+// order, because they are numbered under its lock.
+//
+// The sequences are counters that no rollback resets. They are written with setval, because nextval
+// would change the caller's lastval(). Concurrent calls can lose a count, so the limit is rough.
+// A call that finds the queue full counts on in dropped, so a late write to added cannot reopen it.
 //
 // Row 0 is the shadow's own, and has a random id. Whatever empties the queue takes that row too.
 type Postgres struct {
@@ -25,10 +32,17 @@ type Postgres struct {
 	Timeout time.Duration
 	Numbers
 
-	conn *pgx.Conn // nil after a failure
+	conn       *pgx.Conn // nil after a failure, and during a long pause
+	lastChange time.Time // when the queue last had a row
+	// misfits has the accounts that the type of the query's first column cannot hold, with the
+	// server's reason.
+	misfits map[string]string
 }
 
-func (*Postgres) name() string { return "PostgreSQL" }
+// PostgresName is the Source of a report about PostgreSQL.
+const PostgresName = "PostgreSQL"
+
+func (*Postgres) name() string { return PostgresName }
 
 func (p *Postgres) book() reconcile.Theirs {
 	return &reconcile.Postgres{Connect: p.Connect, Query: p.Query, Timeout: p.Timeout}
@@ -41,6 +55,21 @@ func (p *Postgres) close() {
 		_ = p.conn.Close(ctx) // the server rolls back what is open
 		p.conn = nil
 	}
+}
+
+// A database that scales to zero sleeps after some minutes without a query, or without a
+// connection. The pause grows slowly, so that a burst of changes does not fill the queue meanwhile.
+const (
+	longestPause    = 30 * time.Minute
+	disconnectPause = 5 * time.Second
+)
+
+func (p *Postgres) rest() time.Duration {
+	pause := min(max(idlePause, time.Since(p.lastChange)/4), longestPause)
+	if pause >= disconnectPause {
+		p.close()
+	}
+	return pause
 }
 
 // connected runs one step, and drops the connection if that fails.
@@ -68,7 +97,7 @@ func (p *Postgres) connected(ctx context.Context, step func(context.Context) err
 // call behind that.
 const (
 	endIfIdle  = `set local idle_in_transaction_session_timeout = '10s'`
-	beginRead  = `begin isolation level repeatable read read only; ` + endIfIdle
+	beginRead  = reconcile.BeginSnapshot + `; set local extra_float_digits = 1; ` + endIfIdle
 	beginWrite = `begin isolation level read committed; ` + endIfIdle
 )
 
@@ -87,7 +116,7 @@ func (p *Postgres) read(ctx context.Context, at position, accounts []string) (b 
 		}
 		if len(accounts) > 0 && (b.Drained && b.Gap == "" || at.Mark == "") {
 			if err := p.readBalances(ctx, accounts, &b); err != nil {
-				return err
+				return reconcile.ExplainRowSecurity(err, p.conn.PgConn(), p.Query)
 			}
 		}
 		_, err := p.conn.Exec(ctx, "commit")
@@ -97,16 +126,22 @@ func (p *Postgres) read(ctx context.Context, at position, accounts []string) (b 
 }
 
 func (p *Postgres) readQueue(ctx context.Context, b *batch) error {
-	rows, _ := p.conn.Query(ctx, `select n, coalesce(op, ''), coalesce(account, ''), coalesce(amount, 0)::text, coalesce(id, ''),
-		coalesce(before, 0)::text, coalesce(after, 0)::text from ballast_shadow.queue where n > 0 order by n limit $1`, batchSize)
-	var n int64
+	rows, _ := p.conn.Query(ctx, `select n::text, coalesce(op, ''), coalesce(account, ''), coalesce(amount::text, '0'), coalesce(id, ''),
+		coalesce(before::text, '0'), coalesce(after::text, '0') from ballast_shadow.queue q where n > 0 order by q.n limit $1`, batchSize)
+	var n string
 	var q queued
 	_, err := pgx.ForEachRow(rows, []any{&n, &q.operation, &q.account, &q.amount, &q.id, &q.before, &q.after}, func() error {
 		r := p.change(q)
 		r.Unlocked = r.Before == r.After // an UPDATE that changes no row locks none
-		b.Records, b.Rows = append(b.Records, r), append(b.Rows, n)
+		if problem, is := p.misfits[q.account]; is {
+			r = unreadable(q.account, problem)
+		}
+		b.Records, b.Rows = append(b.Records, r), append(b.Rows, json.Number(n))
 		return nil
 	})
+	if len(b.Rows) > 0 || p.lastChange.IsZero() {
+		p.lastChange = time.Now()
+	}
 	b.Drained = len(b.Rows) < batchSize
 	return err
 }
@@ -123,7 +158,7 @@ func (p *Postgres) findGap(ctx context.Context, at position, b *batch) error {
 	var queue, dropped string
 	var added int64
 	err := p.conn.QueryRow(ctx, `select coalesce((select id from ballast_shadow.queue where n = 0), ''),
-		(d.last_value + d.is_called::int)::text, a.last_value
+		(d.last_value + d.is_called::int)::text, greatest(a.last_value, d.last_value)
 		from ballast_shadow.dropped d, ballast_shadow.added a`).Scan(&queue, &dropped, &added)
 	mark, sameQueue := queue+" "+dropped, strings.HasPrefix(at.Mark, queue+" ")
 	if !sameQueue {
@@ -147,16 +182,57 @@ func (p *Postgres) findGap(ctx context.Context, at position, b *batch) error {
 // arrayElement escapes a text between the quotes of an array's element.
 var arrayElement = strings.NewReplacer(`\`, `\\`, `"`, `\"`)
 
-// readBalances passes the accounts as text without a type, so that the server gives them the type
-// of the column, and can use its index.
-func (p *Postgres) readBalances(ctx context.Context, accounts []string, b *batch) error {
-	quoted := make([]string, len(accounts))
-	for i, account := range accounts {
-		quoted[i] = `"` + arrayElement.Replace(account) + `"`
+// arrayOf returns the text of an array, which takes its type from the statement.
+func arrayOf[S ~string](elements []S) string {
+	quoted := make([]string, len(elements))
+	for i, element := range elements {
+		quoted[i] = `"` + arrayElement.Replace(string(element)) + `"`
 	}
+	return "{" + strings.Join(quoted, ",") + "}"
+}
+
+// dataException is the class of SQLSTATEs for a value that does not fit its type.
+const dataException = "22"
+
+// readBalances adds a check for each account. One account that does not fit the column's type, such
+// as team-7 among integers, fails the whole statement. Halving the list finds that account.
+func (p *Postgres) readBalances(ctx context.Context, accounts []string, b *batch) error {
+	if _, err := p.conn.Exec(ctx, "savepoint balances"); err != nil {
+		return err
+	}
+	checks, failure := p.queryBalances(ctx, accounts)
+	if !strings.HasPrefix(postgres.Code(failure), dataException) {
+		b.Records = append(b.Records, checks...)
+		return failure
+	}
+	if _, err := p.conn.Exec(ctx, "rollback to savepoint balances"); err != nil {
+		return err
+	}
+	if len(accounts) == 1 {
+		if p.misfits == nil {
+			p.misfits = map[string]string{}
+		}
+		problem := "--query cannot return this account: " + failure.Error()
+		p.misfits[accounts[0]], b.Records = problem, append(b.Records, unreadable(accounts[0], problem))
+		return nil
+	}
+	for half := range slices.Chunk(accounts, (len(accounts)+1)/2) {
+		if err := p.readBalances(ctx, half, b); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// queryBalances passes the accounts as text without a type, so that the server gives them the type
+// of the column, and can use its index.
+func (p *Postgres) queryBalances(ctx context.Context, accounts []string) (checks []record, err error) {
 	query := fmt.Sprintf("select account::text, coalesce(balance::text, '0') from (%s\n) as q (account, balance) where account = any($1)",
 		strings.TrimRight(p.Query, "; \t\n"))
-	result := p.conn.PgConn().ExecParams(ctx, query, [][]byte{[]byte("{" + strings.Join(quoted, ",") + "}")}, nil, nil, nil).Read()
+	result := p.conn.PgConn().ExecParams(ctx, query, [][]byte{[]byte(arrayOf(accounts))}, nil, nil, nil).Read()
+	if result.Err != nil {
+		return nil, result.Err
+	}
 	found := map[string]record{}
 	for _, row := range result.Rows {
 		account := string(row[0])
@@ -171,9 +247,10 @@ func (p *Postgres) readBalances(ctx context.Context, accounts []string, b *batch
 		if !exists {
 			r = p.balance(account, "0")
 		}
-		b.Records = append(b.Records, r)
+		checks = append(checks, r)
+		delete(p.misfits, account)
 	}
-	return result.Err
+	return checks, nil
 }
 
 func (p *Postgres) remove(ctx context.Context, b batch) error {
@@ -182,7 +259,7 @@ func (p *Postgres) remove(ctx context.Context, b batch) error {
 			return err
 		}
 		if _, err := p.conn.Exec(ctx, `with removed as (delete from ballast_shadow.queue where n = any($1))
-			select setval('ballast_shadow.done', $2) where $2::bigint > 0`, b.Rows, b.Done); err != nil {
+			select setval('ballast_shadow.done', $2) where $2::bigint > 0`, arrayOf(b.Rows), b.Done); err != nil {
 			return err
 		}
 		_, err := p.conn.Exec(ctx, "commit")

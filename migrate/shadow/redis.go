@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/gomodule/redigo/redis"
 
@@ -38,6 +39,9 @@ func (*Redis) name() string { return "Redis" }
 
 // remove does nothing, because the scripts trim the stream.
 func (*Redis) remove(context.Context, batch) error { return nil }
+
+// rest stays short, because the shadow must know the replicas before a failover.
+func (*Redis) rest() time.Duration { return idlePause }
 
 func (r *Redis) book() reconcile.Theirs {
 	return &redisbook.Book{Server: r.server, Rules: r.Book.Rules, Exclude: r.Book.Exclude, Unit: redisbook.Major, Scale: r.Scale}

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"net"
 	"path/filepath"
+	"strconv"
+	"strings"
 	"syscall"
 	"time"
 )
@@ -18,6 +20,8 @@ type Report struct {
 	Since  time.Time `json:"since"`
 	// Compared counts the changes that Ballast has decided too, refusals included.
 	Compared uint64 `json:"compared"`
+	// Refusals counts those of the changes that the source has refused, without their retries.
+	Refusals uint64 `json:"refusals"`
 	// Retries counts the changes that the source has accepted after refusing the same request.
 	Retries uint64 `json:"retries"`
 	// Unordered counts the refusals in PostgreSQL that were left out, because their place among the
@@ -84,6 +88,7 @@ func (r *Report) Total() (n uint64) {
 
 func (r *Report) add(c *comparison) {
 	r.Compared += c.compared
+	r.Refusals += c.refused
 	r.Retries += c.retries
 	r.Unordered += c.unordered
 	if len(r.Gaps) > 0 {
@@ -97,10 +102,24 @@ func (r *Report) add(c *comparison) {
 			r.Counts = map[Cause]uint64{}
 		}
 		r.Counts[d.Cause]++
-		d.FoundAt = now()
+		d.FoundAt, d.Account, d.ID, d.Detail = now(), escaped(d.Account), escaped(d.ID), escaped(d.Detail)
 		r.Differences = append(r.Differences, d)
 	}
 	r.Differences = newest(r.Differences, maxDifferences)
+}
+
+// escaped spells out what cannot be printed, as in \n or \x1b. Otherwise a name could forge a line
+// of the report, or erase lines on a terminal.
+func escaped(text string) string {
+	var b strings.Builder
+	for _, r := range text {
+		if strconv.IsGraphic(r) {
+			b.WriteRune(r)
+		} else {
+			b.WriteString(strings.Trim(strconv.QuoteRune(r), "'"))
+		}
+	}
+	return b.String()
 }
 
 func (r *Report) addGap(reason string) {

@@ -20,7 +20,6 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/flock"
 	"github.com/ballastdb/ballast/internal/render"
-	"github.com/ballastdb/ballast/internal/wait"
 )
 
 // Options configure a shadow.
@@ -38,7 +37,7 @@ type Options struct {
 }
 
 const (
-	// idlePause is the time between two reads of a queue that is drained.
+	// idlePause is the shortest time between two reads of a queue that is drained.
 	idlePause = 50 * time.Millisecond
 	// troublePause is the time before a step that has failed is repeated.
 	troublePause = 500 * time.Millisecond
@@ -62,7 +61,9 @@ type shadow struct {
 	copied map[string]bool
 	// requests has the callers of Ask that wait for the next sweep.
 	requests chan net.Conn
-	trouble  string
+	// asked ends a pause when a request has come.
+	asked   chan struct{}
+	trouble string
 }
 
 // Run follows the source until ctx ends. It may be killed at any time, and continues where it was.
@@ -79,7 +80,7 @@ func Run(ctx context.Context, o Options) error {
 	if folder.TryLock(flock.Exclusive) != nil {
 		return fmt.Errorf("a shadow already runs in %s", o.Dir)
 	}
-	s := &shadow{Options: o, copied: map[string]bool{}, requests: make(chan net.Conn, 64)}
+	s := &shadow{Options: o, copied: map[string]bool{}, requests: make(chan net.Conn, 64), asked: make(chan struct{}, 1)}
 	if err := s.load(ctx); err != nil {
 		return err
 	}
@@ -160,6 +161,10 @@ func (s *shadow) listen(ctx context.Context) (stop func(), err error) {
 		defer close(s.requests)
 		for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
 			s.requests <- conn
+			select {
+			case s.asked <- struct{}{}:
+			default:
+			}
 		}
 	})
 	return func() {
@@ -187,8 +192,11 @@ func (s *shadow) follow(ctx context.Context) error {
 			pause = troublePause
 		}
 		s.noteTrouble(err)
-		if wait.For(ctx, pause) != nil {
+		select {
+		case <-ctx.Done():
 			return nil
+		case <-s.asked:
+		case <-time.After(pause):
 		}
 	}
 }
@@ -249,7 +257,10 @@ func (s *shadow) step(ctx context.Context) (pause time.Duration, err error) {
 	if err := s.advanceSweep(ctx); err != nil || s.sweep != nil && s.sweep.page != nil {
 		return 0, err
 	}
-	return idlePause, nil
+	if s.sweep != nil || len(s.requests) > 0 {
+		return idlePause, nil
+	}
+	return s.Source.rest(), nil
 }
 
 // take stores a batch, and compares it.

@@ -2,9 +2,11 @@ package shadow
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 	"unicode"
 	"unicode/utf8"
 
@@ -28,6 +30,9 @@ type Source interface {
 	remove(ctx context.Context, b batch) error
 	// book returns a reader of all balances, which another goroutine may use. Call it after read.
 	book() reconcile.Theirs
+	// rest returns how long to wait after a read that has drained the queue. Before a long pause,
+	// it may close the connection.
+	rest() time.Duration
 	close()
 }
 
@@ -49,8 +54,8 @@ type batch struct {
 	Records []record
 	// Rows are the keys of the changes in a table. Unless Done is 0, the table's limit then counts
 	// from that number.
-	Rows []int64 `json:",omitempty"`
-	Done int64   `json:",omitempty"`
+	Rows []json.Number `json:",omitempty"`
+	Done int64         `json:",omitempty"`
 	Next position
 	// Gap says why changes are missing after these records.
 	Gap string `json:",omitempty"`

@@ -162,7 +162,7 @@ func TestGuidesSQLFailsNoCall(t *testing.T) {
 	prepared := []string{"PREPARE debit AS " + w.debit, "PREPARE refusal AS " + w.refusal}
 	pgtest.Do(t, w.as("worker"), append(prepared, "EXECUTE debit (0, '12.50', 'a')", "EXECUTE refusal (0, '999.25', 'b')",
 		"BEGIN READ ONLY", "EXECUTE refusal (0, '999', 'c')", "COMMIT")...)
-	if cents := w.number("SELECT (100 * sum(amount))::bigint FROM ballast_shadow.queue"); cents != 1250+99925 {
+	if cents := w.number("SELECT (100 * sum(amount::numeric))::bigint FROM ballast_shadow.queue"); cents != 1250+99925 {
 		t.Errorf("the queued amounts add up to %d cents", cents)
 	}
 }
