@@ -82,6 +82,8 @@ var (
 	ErrSpendsGrants = reason(ballastv1.ResultCode_RESULT_CODE_SPENDS_GRANTS)
 	// ErrExceedsGrant: less is left of the grant than was to be revoked.
 	ErrExceedsGrant = reason(ballastv1.ResultCode_RESULT_CODE_EXCEEDS_GRANT)
+	// ErrExceedsDebt: the account owes less than was to be written off.
+	ErrExceedsDebt = reason(ballastv1.ResultCode_RESULT_CODE_EXCEEDS_DEBT)
 	// ErrPriceNeeded: the allowance has a price, so Allowance.Now and WithProrate need WithPrice.
 	ErrPriceNeeded = reason(ballastv1.ResultCode_RESULT_CODE_PRICE_NEEDED)
 	// ErrRestrictedCredit: the hold has drawn credit for certain codes, and the capture has another

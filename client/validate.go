@@ -253,8 +253,10 @@ func validate(op *ballastv1.Operation) error {
 		return validateRevokeGrant(kind.RevokeGrant)
 	case *ballastv1.Operation_Refund:
 		return validateRefund(kind.Refund)
+	case *ballastv1.Operation_WriteOff:
+		return validateAmountOrAll("write_off", kind.WriteOff)
 	case *ballastv1.Operation_Payout:
-		return validatePayout(kind.Payout)
+		return validateAmountOrAll("payout", kind.Payout)
 	case *ballastv1.Operation_Chargeback:
 		return validateChargeback(kind.Chargeback)
 	case *ballastv1.Operation_SetAllowance:

@@ -45,14 +45,21 @@ func validateRevokeGrant(k *ballastv1.RevokeGrant) error {
 	return checkCurrency("revoke_grant.currency", k.GetCurrency())
 }
 
-func validatePayout(k *ballastv1.Payout) error {
-	switch err := checkAccount("payout.account", k.GetAccount()); {
+// amountOrAll is an operation that takes an amount of an account, or all that it can.
+type amountOrAll interface {
+	GetAccount() string
+	GetAmount() int64
+	GetAll() bool
+}
+
+func validateAmountOrAll(kind string, k amountOrAll) error {
+	switch err := checkAccount(kind+".account", k.GetAccount()); {
 	case err != nil:
 		return err
 	case k.GetAll() && k.GetAmount() != 0:
-		return invalidf("payout.all", "together with an amount, expected one of them")
+		return invalidf(kind+".all", "together with an amount, expected one of them")
 	case !k.GetAll() && k.GetAmount() <= 0:
-		return invalidf("payout.amount", "%v, expected %v or more minor units, or all", minorUnits(k.GetAmount()), minorUnits(1))
+		return invalidf(kind+".amount", "%v, expected %v or more minor units, or all", minorUnits(k.GetAmount()), minorUnits(1))
 	}
 	return nil
 }

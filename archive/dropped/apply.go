@@ -233,6 +233,9 @@ func sameEffect(item *Item) *ballastv1.Operation {
 	if payout := op.GetPayout(); payout != nil {
 		payout.Amount, payout.All = moved, false
 	}
+	if writeOff := op.GetWriteOff(); writeOff != nil {
+		writeOff.Amount, writeOff.All = moved, false
+	}
 	return op
 }
 

@@ -26,6 +26,10 @@ func rebuildMovement(op *ballastv1.Operation, e *ballastv1.Entry) bool {
 	spendsGrants := to != "" && len(e.GetParts()) > 0
 	switch hold := e.GetHold(); e.GetKind() {
 	case ballastv1.EntryKind_ENTRY_KIND_CREDIT:
+		if e.GetWriteOff() {
+			op.Kind = &ballastv1.Operation_WriteOff{WriteOff: &ballastv1.WriteOff{Account: to, Amount: units}}
+			break
+		}
 		op.Kind = &ballastv1.Operation_Credit{Credit: &ballastv1.Credit{Account: to, Amount: units, OpeningBalance: e.GetOpeningBalance()}}
 	case ballastv1.EntryKind_ENTRY_KIND_DEBIT:
 		op.Kind = &ballastv1.Operation_Debit{Debit: &ballastv1.Debit{

@@ -27,6 +27,9 @@ type effectView struct {
 	HeldBack       string          `json:"held_back,omitempty"`
 	Obstacles      []string        `json:"obstacles,omitempty"`
 	Warnings       []string        `json:"warnings,omitempty"`
+
+	WriteOffCancelled      string `json:"write_off_cancelled,omitempty"`
+	WriteOffCancelledUnits string `json:"write_off_cancelled_units,omitempty"`
 }
 
 func viewEffect(effect *ballastv1.Effect, d denomination) (v effectView) {
@@ -43,6 +46,7 @@ func viewEffect(effect *ballastv1.Effect, d denomination) (v effectView) {
 	v.OwedAgain, v.OwedAgainUnits = d.unlessZero(effect.GetOwedAgain())
 	v.NextGrantAt = timetext.Format(effect.GetNextGrantAt())
 	v.Expired, v.ExpiredUnits = d.unlessZero(effect.GetExpired())
+	v.WriteOffCancelled, v.WriteOffCancelledUnits = d.unlessZero(effect.GetWriteOffCancelled())
 	return v
 }
 
@@ -63,6 +67,13 @@ func (v *effectView) tellLostCredit(a *cli.App) {
 	tellReturnedCredit(a, v.Changes)
 	if v.Expired != "" {
 		a.Note("%s %s", v.Expired, expiredCredit)
+	}
+	tellCancelledWriteOff(a, v.WriteOffCancelled)
+}
+
+func tellCancelledWriteOff(a *cli.App, amount string) {
+	if amount != "" {
+		a.Note("%s cancels a write-off, so the customer does not get that part.", amount)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/client/amount"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
 )
 
@@ -100,16 +101,46 @@ func (v priceView) fields() []string {
 func (v priceView) inWords() string { return strings.TrimSpace(v.Price + " " + v.Currency) }
 
 func newPayoutCommand(a *cli.App) *cobra.Command {
-	var flags operationFlags
-	var all bool
 	cmd := &cobra.Command{
 		Use:   "payout ACCOUNT AMOUNT | --all",
 		Short: "Return cash to a customer",
 		Long: "Take cash from an account because you pay it back. Only plain balance that is not held can be paid out: no grant, and " +
 			"no overdraft. It does not count as usage.",
 		Example: "  ballast payout alice 85.00 --reference re_3Nk\n  ballast payout alice --all",
-		Args:    cli.Args("ACCOUNT", "[AMOUNT]"),
 	}
+	return withAmountOrAll(a, cmd, "pay out all that can be paid out", func(account string, units int64) *ballastv1.Operation {
+		if units == 0 {
+			return client.NewPayoutAll(account)
+		}
+		return client.NewPayout(account, units)
+	})
+}
+
+func newWriteOffCommand(a *cli.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "write-off ACCOUNT AMOUNT | --all",
+		Short: "Give up what a customer owes",
+		Long: "Write off an account's debt. It is no sale and no gift, and it leaves what was earned as it is. If you refund an earlier " +
+			"charge or win an earlier dispute, that money cancels the write-off first. If the customer pays after all, reverse the " +
+			"write-off with ballast reverse.",
+		Example: "  ballast write-off bob 15.00 --id write-off-bob\n  ballast write-off bob --all",
+	}
+	return withAmountOrAll(a, cmd, "write off all that the account owes", func(account string, units int64) *ballastv1.Operation {
+		if units == 0 {
+			return client.NewWriteOffAll(account)
+		}
+		return client.NewWriteOff(account, units)
+	})
+}
+
+// withAmountOrAll completes a command that takes an account, and either an amount or --all. For
+// --all, operation gets 0 units.
+func withAmountOrAll(
+	a *cli.App, cmd *cobra.Command, allUsage string, operation func(account string, units int64) *ballastv1.Operation,
+) *cobra.Command {
+	var flags operationFlags
+	var all bool
+	cmd.Args = cli.Args("ACCOUNT", "[AMOUNT]")
 	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
 		if all == (len(args) > 1) {
 			return cli.Usagef("give either AMOUNT, such as 85.00, or --all")
@@ -118,17 +149,15 @@ func newPayoutCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		op := client.NewPayoutAll(args[0])
+		var units int64
 		if !all {
-			units, err := d.parsePositive("amount", args[1])
-			if err != nil {
+			if units, err = d.parsePositive("amount", args[1]); err != nil {
 				return err
 			}
-			op = client.NewPayout(args[0], units)
 		}
-		return applyAndSubmit(ctx, a, c, &flags, op, d)
+		return applyAndSubmit(ctx, a, c, &flags, operation(args[0], units), d)
 	})
-	cmd.Flags().BoolVar(&all, "all", false, "pay out all that can be paid out")
+	cmd.Flags().BoolVar(&all, "all", false, allUsage)
 	flags.addFlags(cmd.Flags())
 	return cmd
 }

@@ -110,16 +110,20 @@ type referenceRefundView struct {
 	Estimated      bool            `json:"estimated,omitempty"`
 	Available      string          `json:"available"`
 	AvailableUnits string          `json:"available_units"`
-	OpenHolds      uint32          `json:"open_holds"`
-	Held           string          `json:"held"`
-	HeldUnits      string          `json:"held_units"`
-	NewerCharges   uint32          `json:"newer_charges"`
-	LeftCharges    uint32          `json:"left_charges"`
-	Left           string          `json:"left"`
-	LeftUnits      string          `json:"left_units"`
-	OldestSequence uint64          `json:"oldest_sequence,omitempty"`
-	Refusal        string          `json:"refusal,omitempty"`
-	Page           string          `json:"page,omitempty"`
+
+	WriteOffCancelled      string `json:"write_off_cancelled,omitempty"`
+	WriteOffCancelledUnits string `json:"write_off_cancelled_units,omitempty"`
+
+	OpenHolds      uint32 `json:"open_holds"`
+	Held           string `json:"held"`
+	HeldUnits      string `json:"held_units"`
+	NewerCharges   uint32 `json:"newer_charges"`
+	LeftCharges    uint32 `json:"left_charges"`
+	Left           string `json:"left"`
+	LeftUnits      string `json:"left_units"`
+	OldestSequence uint64 `json:"oldest_sequence,omitempty"`
+	Refusal        string `json:"refusal,omitempty"`
+	Page           string `json:"page,omitempty"`
 }
 
 func viewReferenceRefund(r *ballastv1.ReferenceRefund, isPreview bool) *referenceRefundView {
@@ -135,6 +139,7 @@ func viewReferenceRefund(r *ballastv1.ReferenceRefund, isPreview bool) *referenc
 	}
 	v.Amount, v.AmountUnits = d.withUnits(r.GetAmount())
 	v.Expired, v.ExpiredUnits = d.withUnits(r.GetExpired())
+	v.WriteOffCancelled, v.WriteOffCancelledUnits = d.unlessZero(r.GetWriteOffCancelled())
 	v.Available, v.AvailableUnits = d.withUnits(r.GetAvailable())
 	v.Held, v.HeldUnits = d.withUnits(r.GetHeld())
 	v.Left, v.LeftUnits = d.withUnits(r.GetLeft())
@@ -192,6 +197,7 @@ func tellReferenceRefund(a *cli.App, r *ballastv1.ReferenceRefund, view *referen
 			view.Expired, cli.ShellWord(root), cli.ShellWord(opid.OfCharge(view.Operation, "-goodwill")))
 	}
 	tellReturnedCredit(a, view.Changes)
+	tellCancelledWriteOff(a, view.WriteOffCancelled)
 	if view.Estimated {
 		a.Note("What expires at once, and the money to refund, are estimates. The real command's answer has the exact figures.")
 	}

@@ -189,7 +189,7 @@ func usedBefore(ctx context.Context, c *client.Client, id string, result *ballas
 func didInWords(e *ballastv1.Entry) string {
 	d, when := denomination{ledger: e.GetLedger(), scale: e.GetScale()}, ", at "+timetext.Words(e.GetLogTime())
 	kind, amount := opinfo.KindName(e.GetKind()), d.format(e.GetAmount())
-	if e.GetOpeningBalance() {
+	if e.GetOpeningBalance() || e.GetWriteOff() {
 		kind = activity.KindInWords(e)
 	}
 	if opinfo.AppliedElsewhere(e) {

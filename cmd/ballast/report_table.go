@@ -64,8 +64,8 @@ func rowsGrid(table report.Layout, rows []report.Row, scale uint32) *render.Grid
 			g.Columns = append(g.Columns, render.Column{Name: label, Shorten: true, Least: 20})
 		}
 	}
-	keys := len(g.Columns)
-	for _, c := range table.Columns {
+	keys, columns := len(g.Columns), table.Shown(rows...)
+	for _, c := range columns {
 		used := slices.ContainsFunc(rows, func(row report.Row) bool { return c.Of(row.All) != 0 })
 		g.Columns = append(g.Columns, render.Column{Name: c.Name, Right: true, Wide: !used && !isBalance(c)})
 	}
@@ -74,7 +74,7 @@ func rowsGrid(table report.Layout, rows []report.Row, scale uint32) *render.Grid
 		if table.Name == report.Codes.Name {
 			cells[0] = codeLabel(row.Keys[0], row.Keys[1])
 		}
-		for _, c := range table.Columns {
+		for _, c := range columns {
 			cells = append(cells, amount.Format(c.Of(row.All), scale))
 		}
 		g.Add(cells...)

@@ -95,7 +95,7 @@ func newRoot(a *cli.App) *cobra.Command {
 		newBalanceCommand(a), newCreditCommand(a).Command, newDebitCommand(a), newChargeCommand(a), newTransferCommand(a),
 		cli.Noun("hold", "Set money aside for a later ballast charge", newHoldCreateCommand(a), newHoldCaptureCommand(a), newHoldVoidCommand(a),
 			newHoldExtendCommand(a), newHoldGetCommand(a), newHoldListCommand(a)),
-		newRefundCommand(a), newReverseCommand(a), newPayoutCommand(a), newChargebackCommand(a),
+		newRefundCommand(a), newReverseCommand(a), newPayoutCommand(a), newChargebackCommand(a), newWriteOffCommand(a),
 		newGrantCommand(a), newAllowanceCommand(a),
 		cli.Noun("account", "Open, show and change accounts", newAccountCreateCommand(a), newAccountListCommand(a), newAccountGetCommand(a),
 			newAccountActivityCommand(a), newAccountHistoryCommand(a), newAccountBudgetCommand(a), newAccountChildrenCommand(a),

@@ -59,6 +59,8 @@ type entryView struct {
 	RefundedUnits string `json:"refunded_units,omitempty"`
 	// OpeningBalance marks a balance from another system, or a correction of it.
 	OpeningBalance bool `json:"opening_balance,omitempty"`
+	// WriteOff marks a write-off, and its reversals.
+	WriteOff bool `json:"write_off,omitempty"`
 	// Grant is the grant that the entry is about. Parts are those that paid, or got money back.
 	Grant string          `json:"grant,omitempty"`
 	Parts []activity.Part `json:"parts,omitempty"`
@@ -134,6 +136,7 @@ func viewEntry(entry *ballastv1.Entry, account string, d denomination) entryView
 		Allowance:    cmp.Or(entry.GetGrant().GetAllowance(), entry.GetAllowance().GetName(), entry.GetAllowanceAlert().GetName()),
 		AlertPercent: cmp.Or(entry.GetAllowanceAlert().GetPercent(), entry.GetAlert().GetCap().GetAlertPercent()),
 
+		WriteOff:       entry.GetWriteOff(),
 		OpeningBalance: entry.GetOpeningBalance(), Inherited: activity.InheritedBy(entry), LabelKeys: entry.GetLabelKeys(),
 		Shortfall: activity.ShortfallOf(entry),
 	}
@@ -219,6 +222,9 @@ func (v *statementView) grid(brief bool) *render.Grid {
 		if brief && e.OpeningBalance && kind != "reversal" {
 			kind = "opening_balance"
 		}
+		if brief && e.WriteOff && kind != "reversal" {
+			kind = "write_off"
+		}
 		g.Add(strconv.FormatUint(e.Sequence, 10), at, kind, e.Amount, e.Posted, e.AmountUnits, e.PostedUnits,
 			e.Counterparty, e.EventTime, code, e.Reference, e.Operation,
 			e.Hold, e.Remaining, e.Released, e.Held, e.DueTime, e.Spender, e.Grant, e.CodeName, e.Caller, price, e.ChargedBack, e.Currency,
@@ -226,12 +232,8 @@ func (v *statementView) grid(brief bool) *render.Grid {
 	}
 	addColumnIfUsed(g, render.Column{Name: "allowance", Drop: 7}, v.Entries, func(e entryView) string { return e.Allowance })
 	addColumnIfUsed(g, render.Column{Name: "alert", Right: true, Drop: 7}, v.Entries, entryView.alertInWords)
-	addColumnIfUsed(g, render.Column{Name: "opening_balance", Wide: true}, v.Entries, func(e entryView) string {
-		if e.OpeningBalance {
-			return "true"
-		}
-		return ""
-	})
+	addMarkIfUsed(g, "opening_balance", v.Entries, func(e entryView) bool { return e.OpeningBalance })
+	addMarkIfUsed(g, "write_off", v.Entries, func(e entryView) bool { return e.WriteOff })
 	addColumnIfUsed(g, render.Column{Name: "inherited_code", Right: true, Wide: true}, v.Entries, entryView.inheritedCode)
 	addColumnIfUsed(g, render.Column{Name: "inherited_code_name", Wide: true}, v.Entries, func(e entryView) string {
 		return e.InheritedCodeName
@@ -246,4 +248,14 @@ func (v *statementView) grid(brief bool) *render.Grid {
 	}
 	addColumnIfUsed(g, refundedColumn, v.Entries, func(e entryView) string { return e.Refunded })
 	return g
+}
+
+// addMarkIfUsed adds a column that says "true" for the marked entries, if there are any.
+func addMarkIfUsed(g *render.Grid, name string, entries []entryView, isMarked func(entryView) bool) {
+	addColumnIfUsed(g, render.Column{Name: name, Wide: true}, entries, func(e entryView) string {
+		if isMarked(e) {
+			return "true"
+		}
+		return ""
+	})
 }

@@ -38,6 +38,12 @@ type feedCredit struct {
 	ChargedHold    string               `json:"charged_hold,omitempty"`
 	OpeningBalance bool                 `json:"opening_balance,omitempty"`
 
+	Unpaid       string `json:"unpaid,omitempty"`
+	UnpaidUnits  string `json:"unpaid_units,omitempty"`
+	WriteOff     bool   `json:"write_off,omitempty"`
+	BadDebt      string `json:"bad_debt,omitempty"`
+	BadDebtUnits string `json:"bad_debt_units,omitempty"`
+
 	DebitRestricted       string              `json:"debit_restricted,omitempty"`
 	DebitRestrictedUnits  string              `json:"debit_restricted_units,omitempty"`
 	CreditRestricted      string              `json:"credit_restricted,omitempty"`
@@ -148,9 +154,11 @@ func viewFeedCredit(e *ballastv1.Entry, d denomination) feedCredit {
 		DueTime: dueTime(e), Parts: viewFeedParts(e, d), Overrun: e.GetOverrun(), Shortfall: activity.ShortfallOf(e),
 		Spenders: e.GetSpenders(), Payer: e.GetPayer(), Parent: e.GetParent(),
 		Chargeback: activity.ChargebackOf(e), ReversesPayout: e.GetReversesPayout(), OpeningBalance: e.GetOpeningBalance(),
-		PausesTopUps: e.GetPausesTopUps(), ChargedHold: e.GetChargedHold(),
+		PausesTopUps: e.GetPausesTopUps(), ChargedHold: e.GetChargedHold(), WriteOff: e.GetWriteOff(),
 	}
 	v.Disputed, v.DisputedUnits = d.unlessZero(e.GetDisputed())
+	v.Unpaid, v.UnpaidUnits = d.unlessZero(e.GetUnpaid())
+	v.BadDebt, v.BadDebtUnits = d.unlessZero(e.GetBadDebt())
 	v.OtherDebt, v.OtherDebtUnits = d.unlessZero(e.GetOtherDebt())
 	v.Excess, v.ExcessUnits = d.unlessZero(e.GetExcess())
 	v.DebitRestricted, v.DebitRestrictedUnits = d.unlessZero(e.GetDebitRestricted())

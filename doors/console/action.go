@@ -39,6 +39,7 @@ var actions = []action{
 	{Name: "refund", Title: "Refund a charge", HasAmount: true, plan: planRefund},
 	{Name: refundReferenceAction, Title: "Refund all charges of a reference", run: answerReferenceRefund},
 	{Name: "goodwill", Title: "Give goodwill credit", HasAmount: true, plan: planGoodwill},
+	{Name: "write-off", Title: "Write off debt", HasAmount: true, plan: planWriteOff},
 	{Name: "release", Title: "Release a hold", plan: planRelease},
 	{Name: "suspend", Title: "Suspend the account", plan: planSuspend},
 	{Name: "end-suspension", Title: "End the suspension", plan: planEndSuspension},
@@ -206,6 +207,10 @@ func (f *form) refusalInWords(result *ballastv1.Result) string {
 	switch refusal := client.AsRefusal(nil, result); {
 	case errors.Is(refusal, client.ErrExceedsEntry) && f.HasAmount:
 		return "Only " + f.text(result.GetAvailable()) + " of this charge is left to refund."
+	case errors.Is(refusal, client.ErrExceedsDebt) && result.GetAvailable() == 0:
+		return "The customer owes nothing."
+	case errors.Is(refusal, client.ErrExceedsDebt):
+		return "The customer owes only " + f.text(result.GetAvailable()) + "."
 	case errors.Is(refusal, client.ErrDailyLimitExceeded) && f.HasAmount:
 		return cause + " You can give " + f.text(result.GetAvailable()) + " more today."
 	case errors.Is(refusal, client.ErrAccountFrozen) && !activity.IsSystem(result.GetAccount()):

@@ -62,6 +62,7 @@ var (
 		{"+", "Refunded", "charges that were given back", (*ballastv1.Sums).GetRefunded, true},
 		{"−", "Expired", "what was left of grants at their end", (*ballastv1.Sums).GetExpired, true},
 		{"−", "Revoked", "payouts, chargebacks, and other credit that was taken back", (*ballastv1.Sums).GetRevoked, false},
+		{"+", "Written off", "debt that was given up, less what came back", (*ballastv1.Sums).GetWrittenOff, false},
 		{"+", "Transferred", "free credit that became paid credit, as in a transfer", transferred, false},
 	}
 	closing = movement{"", "Closing balance", "all customers' balances at the end", (*ballastv1.Sums).GetClosing, true}

@@ -67,13 +67,16 @@ var readersPages = map[string][]string{
 	"files/style.css":         {"prefers-color-scheme"},
 }
 
-// writersForms has the address of each form, what the form shows, and its receipt.
-func writersForms(charge uint64) [][3]string {
+// writersForms has the address of each form, what the form shows, and its receipt. It adds a
+// customer with debt.
+func (s *site) writersForms(charge uint64) [][3]string {
+	s.do(client.NewCreateAccount("late", "usd", client.Limits{}), client.NewCharge("late", 600))
 	const filledIn = "?account=ann&reason=sorry&review=yes"
 	return [][3]string{
 		{fmt.Sprint("refund", filledIn, "&amount=2&entry=", charge), "invoice-1", "A refund of 2.00 USD was made to ann"},
 		{"refund-reference" + filledIn + "&reference=invoice-1", ".00 USD of 1 charge", "A refund of 5.00 USD was made to ann"},
 		{"goodwill" + filledIn + "&amount=3", "3.00 USD", "3.00 USD of goodwill credit was given to ann"},
+		{"write-off?account=late&reason=sorry&review=yes&amount=4", "no longer owes 4.00 USD", "4.00 USD of the debt of late was written off"},
 		{"release" + filledIn + "&hold=job", "render-9", "The hold of 2.50 USD on ann was released"},
 		{"suspend" + filledIn, "What will happen", "ann was suspended"},
 		{"end-suspension" + filledIn, "What will happen", "The suspension of ann has ended"},
@@ -148,7 +151,7 @@ func TestEveryPageWithItsNarrowestSession(t *testing.T) {
 	}
 	s.see(200, "GET", "/console/?q=ann", "by cert:ops")
 	s.see(200, "GET", s.newLink("eve", "writer", "usd"), "You are signed in")
-	for _, form := range writersForms(charge) {
+	for _, form := range s.writersForms(charge) {
 		action, _, _ := strings.Cut(form[0], "?")
 		s.send(action, fieldsOf(s.read(form[0], form[1], "!incomplete"), "reason", "sorry"), 200, form[2])
 	}
@@ -212,7 +215,7 @@ func TestNoPageIsSilentlyPartial(t *testing.T) {
 		}
 		try(address, texts...)
 	}
-	for _, form := range writersForms(charge) {
+	for _, form := range s.writersForms(charge) {
 		switch action, _, _ := strings.Cut(form[0], "?"); action {
 		case "end-suspension":
 			s.do(client.NewSetFrozen("ann", client.Suspended))

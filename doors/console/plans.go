@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/client/amount"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -47,10 +48,31 @@ func planGoodwill(_ *pageRequest, f *form) ([]*ballastv1.Operation, error) {
 		"The books show it as free credit, not as money paid in.",
 	}
 	if account.GetDebt() > 0 {
-		f.Effects = append(f.Effects, "It first pays off what the customer owes.")
+		f.Effects = append(f.Effects, "It first pays off what the customer owes. To forgive that debt, write it off instead.")
 	}
 	// Until there is an amount, the preview of the smallest one finds what is in the way.
 	return one(client.NewCreateGrant(account.GetId(), max(units, 1), client.GrantTerms{Expires: client.Expiry{In: lasts}, Free: true})), nil
+}
+
+func planWriteOff(_ *pageRequest, f *form) ([]*ballastv1.Operation, error) {
+	account, units := f.Account, f.amount()
+	if !f.filledIn() && f.Fields.Get("amount") == "" {
+		f.Fields.Set("amount", amount.Format(account.GetDebt(), account.GetScale()))
+	}
+	f.Button, f.Danger = "Write off "+f.text(units), true
+	f.Facts = []fact{{Name: "Owes", Value: f.text(account.GetDebt())}}
+	f.describe = func(preview *ballastv1.PreviewResponse) {
+		outcome := preview.GetOutcomes()[0]
+		before, after := outcome.GetBefore().GetAccount(), outcome.GetAfter().GetAccount()
+		f.Changes = []change{{"Balance of " + account.GetId(), before.GetPosted(), after.GetPosted()}}
+	}
+	f.Effects = []string{
+		"The customer no longer owes " + f.text(units) + ". The books show it as written off, not as a payment or a gift.",
+		"If an earlier charge is refunded later, the refund cancels the write-off first.",
+		"If the customer pays after all, an operator can reverse the write-off.",
+	}
+	// Until there is an amount, the preview of the smallest one finds what is in the way.
+	return one(client.NewWriteOff(account.GetId(), max(units, 1))), nil
 }
 
 func planRelease(v *pageRequest, f *form) ([]*ballastv1.Operation, error) {

@@ -45,15 +45,19 @@ func (f *form) preview(v *pageRequest, ops []*ballastv1.Operation) error {
 
 // describeReturn says what becomes of the credit that refunds or a release give back.
 func describeReturn(text func(int64) string, scale uint32, results ...*ballastv1.Result) (effects []string) {
-	var revoked int64
+	var revoked, cancelled int64
 	returned := map[string]int64{} // by currency
 	for _, result := range results {
+		cancelled += result.GetEffect().GetWriteOffCancelled()
 		for _, change := range result.GetEffect().GetChanges() {
 			revoked += change.GetRevoked()
 			if change.GetRefund() != 0 {
 				returned[change.GetCurrency()] += change.GetRefund()
 			}
 		}
+	}
+	if cancelled != 0 {
+		effects = append(effects, text(cancelled)+" cancels a write-off, so the customer does not get that part.")
 	}
 	if revoked != 0 {
 		effects = append(effects, text(revoked)+" of it is revoked at once, because its plan was reduced or its grant revoked.")

@@ -47,6 +47,8 @@ func (v *pageRequest) readReceipt(page *customer) error {
 		err = v.describeRefunds(page, e)
 	case e.GetHold() != nil:
 		page.Done.Text = "The hold of " + moved + " on " + account + " was released."
+	case e.GetWriteOff():
+		page.Done.Text = moved + " of the debt of " + account + " was written off."
 	case e.GetGrant() != nil:
 		page.Done.Text = moved + " of goodwill credit was given to " + account + "."
 	case e.GetFreeze().GetSuspended():

@@ -136,7 +136,9 @@ func (f *form) describeReferenceRefund(preview *ballastv1.ReferenceRefund) {
 	sum := f.text(preview.GetAmount())
 	f.Facts = append(f.Facts, fact{Name: "Left to refund", Value: sum + " of " + plural(int(preview.GetCharges()), "charge")})
 	f.Button = f.refundButton(preview.GetAmount(), preview.GetExpired())
-	lost := &ballastv1.Result{Effect: &ballastv1.Effect{Expired: new(preview.GetExpired()), Changes: preview.GetChanges()}}
+	lost := &ballastv1.Result{Effect: &ballastv1.Effect{
+		Expired: new(preview.GetExpired()), Changes: preview.GetChanges(), WriteOffCancelled: preview.WriteOffCancelled,
+	}}
 	f.Effects = append([]string{"What is left of each charge goes" + whereRefundsGo}, describeReturn(f.text, preview.GetScale(), lost)...)
 	if preview.GetEstimated() {
 		f.Effects = append(f.Effects, "What expires at once, and the money to return, are estimates for so long a run.")

@@ -42,8 +42,11 @@ var revenueMeanings = map[string]string{
 	"added by spending grants": "free or discounted credit that paid for a transfer",
 	"change in receivable":     "use on credit and debt brought over, less what was paid of it",
 	"deferred at close":        "what customers had paid for their credit at the end",
-	"receivable at close":      "what customers owe for use",
+	"receivable at close":      "what customers owe on their overdrafts, and older debt; already earned",
 	"owed for chargebacks":     "what customers owe for disputed payments; earned when it is paid",
+	"delivered and unpaid":     "what customers owe for work beyond their overdrafts; earned when it is paid",
+	"bad debt":                 "receivable debt that was written off; an expense",
+	"written off":              "all debt that was given up, whether it was earned or not",
 }
 
 func (v *pageRequest) askRevenue(page *books) (*report.Revenue, error) {

@@ -207,7 +207,7 @@ func (r *row) Refundable() bool { return r.UndoneBy == 0 && isCharge(r.Entry, r.
 
 // Undone returns the word for an event that was reversed.
 func (r *row) Undone() string {
-	if kind := opinfo.OfEntry(r.Entry.GetKind()); !kind.Charge && !kind.Payment || r.Entry.GetOpeningBalance() {
+	if kind := opinfo.OfEntry(r.Entry.GetKind()); !kind.Charge && !kind.Payment || r.Entry.GetOpeningBalance() || r.Entry.GetWriteOff() {
 		return "reversed"
 	}
 	return "refunded"

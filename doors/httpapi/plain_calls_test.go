@@ -17,6 +17,7 @@ func TestMoneyMovesOnlyWithAKey(t *testing.T) {
 	const group = `{"operations": [{"create_account": {"account": "cid", "ledger": "usd"}}, {"debit": ` + one + `}]}`
 	for path, body := range map[string]string{
 		"/v1/credits": one, "/v1/debits": one, "/v1/charges": one, "/v1/holds": one, "/v1/grants": one, "/v1/payouts": one,
+		"/v1/write-offs":                      one,
 		"/v1/groups":                          group,
 		"/v1/transfers":                       `{"debit_account": "alice", "credit_account": "bob", "amount": "1"}`,
 		"/v1/partial-debits":                  `{"debit_account": "alice", "amount": "1"}`,

@@ -104,6 +104,7 @@ func listRoutes() []route {
 			"Says what the refund of a reference would give back now, or how it would be refused. It changes nothing."),
 		change("/v1/reversals", "reverse", "reverse", "Moves back what an entry moved, or a part of it."),
 		change("/v1/payouts", "payout", "payout", "Returns cash to a customer. It takes no grant, no held money and no overdraft."),
+		change("/v1/write-offs", "write_off", "writeOff", "Writes off what a customer owes. It is no sale and no gift."),
 		change("/v1/chargebacks", "chargeback", "chargeback", "Takes back the credit that a disputed payment bought."),
 		group("/v1/groups", "submitGroup", "Does several operations together: all take effect or none does."),
 		previewRoute("preview", "Says what one operation or a group would do now, or how it would be refused. It changes nothing."),

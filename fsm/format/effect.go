@@ -33,6 +33,9 @@ type Effect struct {
 
 	// Policy needs cluster version 12.
 	Policy PolicyStatus
+
+	// WriteOffCancelled is what a reversal has cancelled of write-offs. It needs cluster version 14.
+	WriteOffCancelled int64
 }
 
 // PolicyStatus says what keeps a top-up policy from charging its card. The zero value: nothing.
@@ -90,8 +93,9 @@ func (v *Effect) code(c *coder) {
 	hasRemoved := len(v.Removed) > 0
 	rests, isHeldBack := v.Policy.RestsUntil != 0, v.Policy.HeldBack != 0
 	hasObstacles := v.Policy.Obstacles != 0
+	cancels := v.WriteOffCancelled != 0
 	c.flags(&v.Unchanged, &hasOwedAgain, &hasNextGrant, &hasExpired, &hasUnstarted, &hasRemoved, &v.Policy.Paused, &rests, &isHeldBack,
-		&hasObstacles)
+		&hasObstacles, &cancels)
 	c.ints(&v.Credit)
 	c.optionalInt(hasOwedAgain, &v.OwedAgain)
 	c.optionalInt(hasNextGrant, &v.NextGrant)
@@ -110,6 +114,7 @@ func (v *Effect) code(c *coder) {
 		}
 	}
 	c.optionalInt(rests, &v.Policy.RestsUntil)
+	c.optionalInt(cancels, &v.WriteOffCancelled)
 	if isHeldBack {
 		codeUint(c, &v.Policy.HeldBack)
 		c.require(v.Policy.HeldBack != 0)

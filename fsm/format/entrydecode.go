@@ -151,7 +151,7 @@ func (e *Entry) decodeDetails(b []byte) error {
 	case EntryAllowanceAlert:
 		return e.requireExtension(b, e.More().AllowanceAlert != nil)
 	case EntryDebtPaid:
-		return e.requireExtension(b, len(e.More().Parts) > 0 || e.More().Disputed != 0)
+		return e.requireExtension(b, len(e.More().Parts) > 0 || e.More().Disputed != 0 || e.More().Unpaid != 0)
 	case EntryChargeback:
 		return e.requireExtension(b, e.More().Chargeback != nil)
 	case EntryLedgerCreated:

@@ -45,9 +45,16 @@ type Extension struct {
 	// PausesTopUps marks the chargeback or refund with which a pause begins, from cluster version
 	// 13 on.
 	PausesTopUps bool
-	// Disputed is what the entry added to the debt from chargebacks of its customer's account. That
-	// is the debited account of a chargeback, and otherwise the credited one.
+	// Disputed is what the entry added to the debt from chargebacks of its debtor: see
+	// DebitsDebtor.
 	Disputed int64
+	// Unpaid is what the entry added to the debt that is delivered and unpaid. It needs cluster
+	// version 14, as do the next two fields.
+	Unpaid int64
+	// WriteOff marks the credit of a write-off, and its reversals. BadDebt is the part of their
+	// amount that the books had as receivable.
+	WriteOff bool
+	BadDebt  int64
 
 	// DebitRestricted and CreditRestricted are the restricted credit of the entry's two accounts.
 	DebitRestricted, CreditRestricted Restricted
@@ -160,6 +167,15 @@ func (e *Entry) AddsToGrant() bool {
 	return e.Kind == EntryAllowanceGranted && e.More().Grant.First != e.Sequence
 }
 
+// DebitsDebtor reports whether Disputed and Unpaid are about the debited account of an entry of
+// this kind. Otherwise they are about the credited account. x may be nil.
+func (x *Extension) DebitsDebtor(kind EntryKind) bool {
+	if kind == EntryReversal {
+		return x != nil && x.WriteOff
+	}
+	return kind == EntryDebit || kind == EntryHoldCaptured || kind == EntryChargeback
+}
+
 // EffectiveTime returns the instant from which the entry counts, in Unix nanoseconds.
 func (e *Entry) EffectiveTime() int64 {
 	if due := e.More().Due; due != 0 {
@@ -218,10 +234,11 @@ func (x *Extension) code(c *coder) {
 	hasEffect := x.Effect != nil
 	hasUncharged := x.Uncharged != 0
 	hasChargedHold := x.ChargedHold != ""
+	hasUnpaid, hasBadDebt := x.Unpaid != 0, x.BadDebt != 0
 	c.flags(&hasParts, &hasLevels, &hasDue, &hasGrant, &hasOverdraft, &hasCounted, &x.Overrun, &hasExcess, &hasTerms, &hasAlert,
 		&hasDebtEnd, &hasOtherDebt, &hasLater, &hasChargeback, &x.OfPayout, &hasDisputed, &hasRestricted, &hasAllowanceAlert,
 		&hasCountedCode, &hasExtra, &hasRefusing, &hasEffect, &x.OpeningBalance, &hasUncharged, &x.ForHold,
-		&x.PausesTopUps, &x.WhollyOpening, &hasChargedHold)
+		&x.PausesTopUps, &x.WhollyOpening, &hasChargedHold, &hasUnpaid, &x.WriteOff, &hasBadDebt)
 	if hasParts {
 		length(c, &x.Parts, MaxParts)
 		for i := range x.Parts {
@@ -285,6 +302,8 @@ func (x *Extension) code(c *coder) {
 		c.text(&x.ChargedHold)
 		c.require(x.ChargedHold != "")
 	}
+	c.optionalInt(hasUnpaid, &x.Unpaid)
+	c.optionalInt(hasBadDebt, &x.BadDebt)
 	// A flag that announces an empty field would give the same value a second encoding.
 	c.require(hasParts == (len(x.Parts) > 0) && hasLevels == (len(x.Levels) > 0) && hasCounted == (x.CountedBy != 0))
 }

@@ -145,6 +145,8 @@ func (op *Operation) Since() (version uint32, field string) {
 		return Version14, "retry_card"
 	case t.CollectDebt:
 		return Version14, "collect_debt"
+	case op.Kind == KindWriteOff:
+		return Version14, "kind"
 	case op.Kind == KindSetLedgerLimits:
 		return Version13, "kind"
 	case t.NoDebtLimit:

@@ -41,6 +41,7 @@ const (
 	KindCharge        Kind = 51
 
 	KindSetLedgerLimits Kind = 52
+	KindWriteOff        Kind = 53
 )
 
 // maxKinds limits the numbers of kinds, because the record of an operation id has six bits for one.
@@ -194,6 +195,10 @@ var kinds = [256]kindInfo{
 	KindPayout: {
 		name: "payout", since: Version4, entry: EntryPayout, validate: validatePayout, resultHasAmount: true,
 		fields: fieldDebit | fieldAmount | fieldIfVersion,
+	},
+	KindWriteOff: {
+		name: "write_off", since: Version14, entry: EntryCredit, validate: validateWriteOff, resultHasAmount: true,
+		fields: fieldCredit | fieldAmount | fieldIfVersion,
 	},
 	KindChargeback: {
 		name: "chargeback", since: Version4, entry: EntryChargeback, validate: validateChargeback, resultHasAmount: true,

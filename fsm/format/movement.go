@@ -99,3 +99,10 @@ func validatePayout(op *Operation) *FieldError {
 	}
 	return validateAllOrPart(op)
 }
+
+func validateWriteOff(op *Operation) *FieldError {
+	if !isAccount(op.Credit) {
+		return errAccount
+	}
+	return validateAllOrPart(op)
+}

@@ -79,12 +79,13 @@ const (
 	CodeTopUpTooSmall      Code = 70
 	CodeAllowanceExists    Code = 71
 	CodeFinalDecline       Code = 72
+	CodeExceedsDebt        Code = 73
 	// CodeNotSearched means that the operation is not decided yet. Either it needs a search of
 	// history, or it waits for a catch-up that this log entry had no budget for. Only the leader
 	// sees this code, and then proposes the operation again. It is never recorded.
 	CodeNotSearched Code = 0x7fff
 	// CodeNewest is the highest code that this version returns.
-	CodeNewest = CodeFinalDecline
+	CodeNewest = CodeExceedsDebt
 )
 
 // Side names one of an operation's two accounts.

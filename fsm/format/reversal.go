@@ -49,6 +49,7 @@ func SourceOf(e *Entry) *Extension {
 	source := &Extension{
 		Overdraft: x.Overdraft, DebtEnd: x.DebtEnd, Levels: x.Levels, Payer: x.Payer, CountedAt: e.Time, CountedBy: e.Sequence,
 		CountedCode: cmp.Or(x.CountedCode, e.Code), Chargeback: x.Chargeback, OpeningBalance: x.OpeningBalance,
+		Unpaid: max(0, x.Unpaid), WriteOff: x.WriteOff,
 	}
 	if x.CountedBy != 0 {
 		source.CountedAt, source.CountedBy = x.CountedAt, x.CountedBy

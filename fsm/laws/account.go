@@ -38,6 +38,7 @@ type account struct {
 
 	debts
 	disputes
+	writeOffs
 	restrictions
 	allowances map[string]*allowance
 	caps
@@ -131,6 +132,7 @@ func (j *Judge) follow(e *format.Entry) {
 		j.judgeShare(c)
 		j.judgeCodes(c)
 		j.judgeMoney(c)
+		j.followWriteOffs(c)
 		j.followFlows(c)
 		j.followAllowance(c)
 		j.followCaps(c)

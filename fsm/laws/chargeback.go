@@ -43,11 +43,17 @@ func (j *Judge) followChargeback(c *change, eased int64) (paid payers) {
 		return payers{eased, eased, eased}
 	}
 	debt := -c.toPlain
-	c.chargeDebt += debt
-	c.chargedBack += debt
 	if ofCredit && j.grants[c.entry.More().Chargeback.Payment] != nil { // it may have expired unused
 		c.paidOut += debt
 	}
+	j.oweWithoutCharge(c, debt, ofCredit)
+	return paid
+}
+
+// oweWithoutCharge follows debt that no charge has made. ofCredit means that it takes back cash.
+func (j *Judge) oweWithoutCharge(c *change, debt int64, ofCredit bool) {
+	c.chargeDebt += debt
+	c.chargedBack += debt
 	c.widenLeeway()
 	for _, h := range c.holds { // it may have taken the cash that a hold had set aside
 		h.overdraft = min(h.remaining, h.overdraft+debt)
@@ -58,7 +64,6 @@ func (j *Judge) followChargeback(c *change, eased int64) (paid payers) {
 			o.payers[freeGrant] += debt
 		}
 	}
-	return paid
 }
 
 // collects reports whether a chargeback takes credit that has come back, in place of its debt.

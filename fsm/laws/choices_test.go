@@ -38,6 +38,7 @@ var choices = []choice{
 	{format.KindRevokeGrant, "revoke grant", 2, (*generator).revoke},
 	{format.KindPayout, "payout", 1, (*generator).payout},
 	{format.KindChargeback, "chargeback", 3, (*generator).chargeback},
+	{format.KindWriteOff, "write off", 3, (*generator).writeOff},
 	{format.KindSetAllowance, "set allowance", 4, (*generator).allowance},
 	{format.KindSetVelocity, "set caps", 3, (*generator).caps},
 	{format.KindAddExtra, "add extra room", 2, (*generator).extra},

@@ -56,13 +56,16 @@ func (j *Judge) judgeMoney(c *change) {
 		together = e.Expires == c.timedOut
 		c.timedOut = e.Expires
 	}
-	if !together && !collects(e) && !c.isOwedAgain && (c.amount != 0 || c.toPlain <= 0) {
+	cancelsWriteOff := e.More().WriteOff && e.IsAutomatic() // the entry before it has brought that money
+	if !together && !collects(e) && !cancelsWriteOff && !c.isOwedAgain && (c.amount != 0 || c.toPlain <= 0) {
 		c.fitDebts(c.shortfallBefore)
 	}
 	c.isOwedAgain = bringsDebtBack(e) || c.isOwedAgain && e.More().Effect == nil // the refund's own entry has one
 	eased := max(0, c.shortfallBefore-c.shortfall())
 	var paid payers
 	switch {
+	case e.More().WriteOff && c.pays:
+		j.oweWrittenOff(c)
 	case c.isChargedBack():
 		paid = j.followChargeback(c, eased)
 	case collects(e):

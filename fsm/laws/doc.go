@@ -22,6 +22,9 @@
 //  16. A top-up's price is charged and booked, and never lost in silence.
 //  17. No lease that begins during a stop allows a charge, and no charge is credited twice or lost.
 //  18. Delivered work is paid for, unless a debt limit is stated.
+//  19. A dead card is tried once, and a limit always holds.
+//  20. Debt beyond the overdraft is earned when it is paid.
+//  21. A write-off gives nothing to spend.
 //
 // A Judge follows one history, whoever made it. Laws 4 and 5, and a part of law 7, compare two
 // histories, and laws 11 to 13 need a price list, so they are in the tests. These generate

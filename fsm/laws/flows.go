@@ -19,7 +19,7 @@ func (c *Credit) add(amount int64, free bool) {
 }
 
 // Flows is how much credit an account got and lost in a month. Revoked includes credits that were
-// reversed, but no payouts, chargebacks or opening balances.
+// reversed, but no payouts, chargebacks, write-offs or opening balances.
 type Flows struct{ Granted, Expired, Revoked Credit }
 
 // MonthOf returns the month of an instant in UTC, such as 2027-01.
@@ -54,7 +54,7 @@ func (j *Judge) followFlows(c *change) {
 			j.report(6, c.account, "a rollover swaps paid and free credit", "carries %d paid and %d free credit into a grant with free=%v",
 				from[paidGrant], from[freeGrant], g.free)
 		}
-	case c.amount == 0, e.Kind == format.EntryPayout, e.Kind == format.EntryChargeback, e.More().OpeningBalance:
+	case c.amount == 0, e.Kind == format.EntryPayout, e.Kind == format.EntryChargeback, e.More().OpeningBalance, e.More().WriteOff:
 	case e.Kind == format.EntryGrantCreated, e.Kind == format.EntryAllowanceGranted, e.Kind == format.EntryGrantStarted:
 		c.flowsOf(e).Granted.add(e.Amount, g.free)
 	case c.amount > 0:

@@ -75,6 +75,7 @@ func (j *Judge) Observe(s *Step) []Violation {
 		if a.role == customer {
 			a.card.approvedDebt = min(a.card.approvedDebt, a.debtOnCard())
 			j.judgeBalance(a)
+			j.judgeWriteOffs(a, s)
 			j.judgeLapses(a)
 			j.judgeRegained(a)
 		}

@@ -80,6 +80,7 @@ type books struct {
 	lots     map[uint64]*lot
 	posted   map[uint32]int64
 	disputed map[uint32]int64
+	unpaid   map[uint32]int64
 	rows     revenue
 	problems []string
 }
@@ -87,7 +88,8 @@ type books struct {
 // replayRevenue returns the report of a period, and the entries that break a rule about values.
 func (r *run) replayRevenue(p sums.Period, accounts ...string) (revenue, []string) {
 	b := books{
-		judge: &r.judge, accounts: accounts, lots: map[uint64]*lot{}, posted: map[uint32]int64{}, disputed: map[uint32]int64{}, rows: revenue{},
+		judge: &r.judge, accounts: accounts, lots: map[uint64]*lot{}, posted: map[uint32]int64{}, rows: revenue{},
+		disputed: map[uint32]int64{}, unpaid: map[uint32]int64{},
 	}
 	follow := func(from, until int64) {
 		for i := range r.entries {
@@ -135,8 +137,9 @@ func (b *books) notePosition(of func(*sums.Revenue) *sums.Position) {
 	for slot, balance := range plain {
 		b.rows.change("", func(row *sums.Revenue) {
 			of(row).Disputed += b.disputed[slot]
-			of(row).Deferred += max(0, balance+b.disputed[slot])
-			of(row).Receivable += max(0, -balance-b.disputed[slot])
+			of(row).Unpaid += b.unpaid[slot]
+			of(row).Deferred += max(0, balance+b.disputed[slot]+b.unpaid[slot])
+			of(row).Receivable += max(0, -balance-b.disputed[slot]-b.unpaid[slot])
 		})
 	}
 }
@@ -195,10 +198,11 @@ func (b *books) follow(e *format.Entry) {
 func (b *books) followSide(e *format.Entry, slot uint32, other role) {
 	x, change := e.More(), e.ChangeOf(slot)
 	b.posted[slot] += change
-	isCustomer := (e.HasDebit && e.DebitSlot == slot) == (e.Kind == format.EntryChargeback)
-	if isCustomer { // debt from a chargeback is earned when it is paid
+	isCustomer := (e.HasDebit && e.DebitSlot == slot) == x.DebitsDebtor(e.Kind)
+	if isCustomer { // such debt is earned when it is paid
 		b.disputed[slot] += x.Disputed
-		b.rows.add("", sums.LineEarned, -x.Disputed)
+		b.unpaid[slot] += x.Unpaid
+		b.rows.add("", sums.LineEarned, -x.Disputed-x.Unpaid)
 	}
 	isChargeback := x.Chargeback != nil && isCustomer
 	fromGrants := b.followParts(e, slot, other, isChargeback)
@@ -219,6 +223,11 @@ func (b *books) followSide(e *format.Entry, slot uint32, other role) {
 		return
 	}
 	switch {
+	case x.WriteOff:
+		badDebt := x.BadDebt * (change / e.Amount)
+		b.rows.add("", sums.LineBadDebt, badDebt)
+		b.rows.add("", sums.LineEarned, badDebt-change)
+		b.rows.change("", func(row *sums.Revenue) { row.WrittenOff += change })
 	case x.OpeningBalance:
 		b.rows.add("", sums.LineOpeningBalances, change+fromGrants)
 	case other == customer:
@@ -435,7 +444,7 @@ func (r *run) isAllUndone() bool {
 	open := map[uint64]bool{}
 	for i := range r.entries {
 		switch e := &r.entries[i]; {
-		case e.More().OtherDebt > 0, r.raisedAt != 0, e.AddsToGrant(), e.More().Grant != nil && e.More().Grant.Amount == 0,
+		case e.More().OtherDebt > 0, e.More().BadDebt > 0, r.raisedAt != 0, e.AddsToGrant(), e.More().Grant != nil && e.More().Grant.Amount == 0,
 			e.More().Grant != nil && e.More().Grant.HasReturned:
 			return false
 		case e.HasDebit && len(e.More().Parts) > 0 && r.judge.accounts[e.CreditSlot].role == customer && e.Kind != format.EntryReversal:

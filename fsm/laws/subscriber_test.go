@@ -279,6 +279,8 @@ func (s *subscriber) happen(e event) {
 		s.undo(format.EntryDebit, e.n)
 	case overdraws, transfers, paysIn, losesCredit, buysPack, refundsPack:
 		s.owing(e)
+	case overruns, writesOff, paysAfterAll:
+		s.fallBehind(e)
 	case refundsShare, disputesShare, givesAway, getsBack:
 		s.mixUp(e)
 	default:

@@ -167,7 +167,7 @@ func (j *Judge) followCard(c *change) {
 		k.declined = declined{}
 	case e.Kind == format.EntryTopUpDeclined:
 		k.followDecline(e)
-	case e.More().OpeningBalance: // it is no use
+	case e.More().OpeningBalance, e.More().WriteOff: // it is no use
 	case e.Kind == format.EntryPayout:
 		k.charged = false
 		k.must = false

@@ -41,6 +41,8 @@ type bill struct {
 	costs  [format.MaxPeriodCurrencies]cost
 	// uses says under which totals the credit was spent, oldest first.
 	uses []use
+	// undisputed is set only during a dispute, and has a record of its own: see disputeduse.go.
+	undisputed *bill
 }
 
 // total is a sum that is never rounded: whole + part / the period's length.

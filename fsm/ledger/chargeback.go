@@ -60,6 +60,8 @@ func (u *unit) openPayment(op *Operation) (p payment, refusal Code) {
 		p.account = u.open(p.moved.Credit)
 		p.price = money{amount: p.moved.Amount}
 		switch kind := p.moved.Kind; {
+		case op.GetSource().WriteOff:
+			return p, CodeNotAPayment
 		case kind == EntryCredit, kind == EntryTopUpSucceeded:
 			return p, CodeNone
 		case op.GetSource().Grant == nil:

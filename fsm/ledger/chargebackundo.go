@@ -30,7 +30,7 @@ func (u *unit) undoChargeback(r *request, mv movement) {
 		return
 	}
 	e.extend().Chargeback = new(*op.GetSource().Chargeback)
-	if code := u.restore(&refund{entry: e}, t, disputes); code != CodeApplied {
+	if code := u.restore(&refund{entry: e, eventTime: op.EventTime}, t, disputes); code != CodeApplied {
 		r.takeBack(code, SideCredit)
 		return
 	}
@@ -94,7 +94,7 @@ func (u *unit) restore(f *refund, t *accountDraft, disputes []*disputeDraft) Cod
 	for _, v := range slices.Backward(disputes) {
 		u.refundDisputed(f, t, v, v.debt)
 		if v.isOfCash() {
-			u.collectCash(f, t, v.left, v.sequence)
+			u.collectCash(f, t, v.left, v.sequence, false)
 		}
 		if d := u.debtOf(t); d != nil {
 			d.backing = saturatingAdd(d.backing, v.backing)
@@ -159,9 +159,9 @@ func (u *unit) refundDisputed(f *refund, t *accountDraft, v *disputeDraft, amoun
 	}
 	without, _ := u.cashBefore(t, -amount)
 	v.debt -= amount
-	u.refundDebt(f, u.openDebt(t), v.from+v.debt, v.from+v.debt+amount, true)
+	u.refundDebt(f, u.openDebt(t), v.from+v.debt, v.from+v.debt+amount, v.isDisputed())
 	cash, _ := u.cashBefore(t, 0)
-	u.collectCash(f, t, cash-without, v.sequence)
+	u.collectCash(f, t, cash-without, v.sequence, v.isDisputed())
 }
 
 // collectUnpaid lets chargebacks collect what has come back to their grants. A debt that it refunds
@@ -202,15 +202,19 @@ func (u *unit) collect(f *refund, t *accountDraft, v *disputeDraft, amount int64
 	return amount - n
 }
 
-// collectCash lets the chargebacks of credits collect cash that has come back, if they are later
-// than the entry by which it left. The oldest is first, because cash that left after it can only go
-// to the later ones.
-func (u *unit) collectCash(f *refund, t *accountDraft, cash int64, leftBy uint64) {
+// collectCash lets the chargebacks of credits and the write-offs collect cash that has come back,
+// if they are later than the entry by which it left. The oldest is first, because cash that left
+// after it can only go to the later ones. isDisputed means that the cash had paid for a chargeback.
+func (u *unit) collectCash(f *refund, t *accountDraft, cash int64, leftBy uint64, isDisputed bool) {
 	if cash <= 0 {
 		return
 	}
 	for _, v := range u.cashDisputesAfter(t, leftBy) {
-		if cash > 0 && v.isOfCash() && v.sequence > leftBy {
+		switch {
+		case cash == 0, !v.isOfCash(), v.sequence <= leftBy:
+		case v.isWriteOff():
+			cash -= u.cancelWriteOff(f, t, v, cash, isDisputed)
+		case v.writeOff == 0 || uint64(v.writeOff) > leftBy:
 			cash = u.collect(f, t, v, cash)
 		}
 	}
@@ -218,7 +222,8 @@ func (u *unit) collectCash(f *refund, t *accountDraft, cash int64, leftBy uint64
 
 // collectReversed collects the cash that a reversal has brought back. without is the cash that the
 // account had before. Unless that is a refund, it first cancels other debt, which it may have made.
-func (u *unit) collectReversed(e *entryDraft, mv movement, without int64) {
+// unpaid is as in refund.
+func (u *unit) collectReversed(e *entryDraft, mv movement, without, unpaid int64) {
 	t := mv.to
 	if !u.hasDisputes(t) {
 		return
@@ -227,7 +232,8 @@ func (u *unit) collectReversed(e *entryDraft, mv movement, without int64) {
 	if !u.isCharge(mv.from.payer()) {
 		without = max(0, without)
 	}
-	u.collectCash(&refund{unrefusable: true}, t, saturatingSub(cash, without), e.Op.Entry)
+	f := &refund{unrefusable: true, unpaid: unpaid, eventTime: e.Op.EventTime}
+	u.collectCash(f, t, saturatingSub(cash, without), e.Op.Entry, false)
 	if t.debt != nil {
 		u.noteDisputed(e, t.debt)
 	}

@@ -8,7 +8,7 @@ import (
 )
 
 // A ledger can limit what each person in the console gives on one day: the sum of that caller's
-// grants and reversals. The sums are kept only while the ledger has a limit.
+// grants, reversals and write-offs. The sums are kept only while the ledger has a limit.
 
 // Places in a ledger's record.
 const (
@@ -85,7 +85,7 @@ func (u *unit) checkDailyLimit(r *request) {
 	switch r.op.Kind {
 	case format.KindGrant:
 		amount = r.op.Amount
-	case format.KindReverse, format.KindRefund:
+	case format.KindReverse, format.KindRefund, format.KindWriteOff:
 	default:
 		return
 	}

@@ -67,7 +67,11 @@ func (u *unit) owe(r *request, e *entryDraft, mv movement, fromPlain int64) bool
 	if amount == 0 && u.debtOf(payer) == nil {
 		return true
 	}
-	return u.addDebt(r, e, payer, amount, backing)
+	if !u.addDebt(r, e, payer, amount, backing) {
+		return false
+	}
+	u.leaveUnpaidBeyondOverdraft(payer, amount)
+	return true
 }
 
 // cashBefore returns the cash that an account had before an amount left its plain balance, and how
@@ -125,6 +129,7 @@ func (u *unit) payDebts() {
 // payDebt pays an account's debt from charges with all money that is free. Grants pay first, as
 // they would have paid for the charges. Cash pays other debt first.
 func (u *unit) payDebt(t *accountDraft) {
+	defer u.noteUnpaid(t)
 	d := u.debtOf(t)
 	if d == nil {
 		return
@@ -172,6 +177,7 @@ func (u *unit) payFromNewGrant(e *entryDraft, g *grantDraft, plain, spendable in
 		if d.disputed > 0 {
 			u.noteDisputed(e, d)
 		}
+		u.noteUnpaid(d.owner)
 	}
 	if other := min(spendable-g.spent, saturatingSub(-g.spent, plain)); other > 0 {
 		g.spent += other
@@ -203,14 +209,19 @@ func (t *debtTable) pay(d *debtDraft, amount int64, g *grantDraft) {
 // balance. What is still owed of it is cancelled, and what grants have paid goes back to them.
 // isDisputed means that a chargeback has made the debt.
 func (u *unit) refundDebt(f *refund, d *debtDraft, from, to int64, isDisputed bool) {
-	if unpaid := max(from, d.paid); unpaid < to {
-		d.owed -= to - unpaid
-		if to == d.end {
-			d.end = unpaid
-		} else {
-			d.addSpan(span{from: unpaid, to: to})
+	if owedFrom := max(from, d.paid); owedFrom < to {
+		d.owed -= to - owedFrom
+		if !isDisputed {
+			n := min(f.unpaid, d.unpaid, to-owedFrom)
+			f.unpaid -= n
+			d.unpaid -= n
 		}
-		to = unpaid
+		if to == d.end {
+			d.end = owedFrom
+		} else {
+			d.addSpan(span{from: owedFrom, to: to})
+		}
+		to = owedFrom
 	}
 	if from >= to || !u.hasHadWallet(d.owner) {
 		return

@@ -24,6 +24,8 @@ type debt struct {
 	old int64
 	// disputed is the part of owed that chargebacks made: see noteDisputed.
 	disputed int64
+	// unpaidSlot is the slot + 1 of the record that has its unpaid debt, or 0: see unpaid.go.
+	unpaidSlot uint32
 }
 
 func (v *debt) numbers() [16]*int64 {
@@ -32,11 +34,13 @@ func (v *debt) numbers() [16]*int64 {
 
 func (v *debt) decode(rec []byte) {
 	v.account = le.Uint32(rec[8:])
+	v.unpaidSlot = le.Uint32(rec[12:])
 	getNumbers(rec, v.numbers())
 }
 
 func (v *debt) encode(rec []byte) {
 	le.PutUint32(rec[8:], v.account)
+	le.PutUint32(rec[12:], v.unpaidSlot)
 	putNumbers(rec, v.numbers())
 }
 
@@ -50,12 +54,12 @@ type span struct {
 	draft *grantDraft
 }
 
-// debtTable has the tables of debts and spans with their derived indexes.
+// debtTable has the tables of debts, spans and unpaid debts with their derived indexes.
 type debtTable struct {
-	table, spans *page.Table
-	byAccount    map[uint32]uint32   // account's slot -> debt's slot
-	spansOf      map[uint32][]uint32 // account's slot -> slots of its spans, in their order on the line
-	paidBy       map[uint32][]uint32 // grant's slot + 1 -> slots of the spans that it has paid
+	table, spans, unpaid *page.Table
+	byAccount            map[uint32]uint32   // account's slot -> debt's slot
+	spansOf              map[uint32][]uint32 // account's slot -> slots of its spans, in their order on the line
+	paidBy               map[uint32][]uint32 // grant's slot + 1 -> slots of the spans that it has paid
 }
 
 func (t *debtTable) forgetDerived() {
@@ -89,6 +93,9 @@ type debtDraft struct {
 	created bool
 	owner   *accountDraft
 	spans   []span // those that the unit adds, in their order on the line
+	// unpaid is the part of owed that is delivered and unpaid, and toldUnpaid that part according
+	// to the entries so far.
+	unpaid, toldUnpaid int64
 }
 
 // openDebt returns an account's debt, and makes a record if it has none.
@@ -103,6 +110,8 @@ func (u *unit) openDebt(t *accountDraft) *debtDraft {
 		d.decode(u.state.debts.table.Get(uint64(slot)))
 	}
 	d.before = d.debt
+	d.unpaid = u.state.debts.unpaidOf(&d.debt)
+	d.toldUnpaid = d.unpaid
 	t.debt = d
 	t.flags |= flagDebt // until updateDebts decides
 	return d
@@ -161,6 +170,7 @@ func (u *unit) updateDebts() {
 func (s *State) commitDebts(u *unit) {
 	t := &s.debts
 	for _, d := range u.debts {
+		s.commitUnpaid(d)
 		switch {
 		case d.created:
 			slot, rec := t.table.Append(s.index)
@@ -206,6 +216,9 @@ func (s *State) rebuildDebts(pause *yielder) error {
 		}
 		if min(v.owed, v.backing, v.paid, v.old, v.disputed) < 0 || v.disputed > v.owed || v.owed > v.end-v.paid || v.old > v.end {
 			return stateError("debt %d does not add up: %+v", slot, v)
+		}
+		if uint64(v.unpaidSlot) > t.unpaid.Len() || t.unpaidOf(&v) < 0 || t.unpaidOf(&v) > v.owed-v.disputed {
+			return stateError("debt %d does not match its record of unpaid debt: %+v", slot, v)
 		}
 		t.byAccount[v.account] = uint32(slot)
 	}

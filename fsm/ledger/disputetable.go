@@ -17,7 +17,17 @@ type dispute struct {
 	// it.
 	sequence, payment uint64
 	taken
+	// A write-off has a record too, and so has the debt that its reversal brings back: see
+	// writeoff.go. These have neither a grant nor a payment, and writeOff is the write-off's entry.
+	writeOff   int64
+	writtenOff debtParts // what is still written off
 }
+
+// isWriteOff reports whether the record is that of a write-off.
+func (v *dispute) isWriteOff() bool { return v.writeOff != 0 && uint64(v.writeOff) == v.sequence }
+
+// isDisputed reports whether a chargeback has made the record's debt.
+func (v *dispute) isDisputed() bool { return v.sequence != 0 && v.writeOff == 0 }
 
 // taken is what a dispute has taken. The reversal of its chargeback clears it.
 type taken struct {
@@ -43,8 +53,11 @@ func (v *taken) credit() int64 { return v.left + v.expired + v.debt + v.waiting 
 
 func (v *dispute) numbers() [16]*int64 {
 	numbers := [16]*int64{4: &v.money, 5: &v.left, 6: &v.expired, 7: &v.debt, 8: &v.breakage, 9: &v.from, 10: &v.waiting, 11: &v.backing}
-	if v.grant != 0 {
+	switch w := &v.writtenOff; {
+	case v.grant != 0:
 		numbers[11] = &v.repriced
+	case v.payment == 0:
+		numbers[4], numbers[6], numbers[8], numbers[10], numbers[11] = &w.other, &w.earned, &w.unpaid, &w.disputed, &v.writeOff
 	}
 	return numbers
 }
@@ -104,14 +117,14 @@ func (t *disputeTable) index(slot uint32, v *dispute) {
 
 // countDebt adds a dispute's debt to debts, or takes it out if sign is -1.
 func (t *disputeTable) countDebt(v *dispute, sign int64) {
-	if v.sequence != 0 && v.debt > 0 {
+	if v.isDisputed() && v.debt > 0 {
 		t.debts[v.account] = t.debts[v.account].add(v.from, v.from+v.debt, sign)
 	}
 }
 
 // owedBeyond returns how much of a chargeback's debt lies beyond a position on the line.
 func (v *dispute) owedBeyond(paid int64) int64 {
-	return max(0, v.from+v.debt-max(v.from, paid)) * int64(bit(v.sequence != 0))
+	return max(0, v.from+v.debt-max(v.from, paid)) * int64(bit(v.isDisputed()))
 }
 
 func (t *disputeTable) at(slot uint32) (v dispute) {
@@ -245,7 +258,7 @@ func (s *State) rebuildDisputes(pause *yielder) error {
 		}
 		v := t.at(slot)
 		_, hasPrice := s.prices.slotOfGrant(v.grant - 1)
-		least := min(v.money, v.left, v.expired, v.debt, v.from, v.waiting, v.backing)
+		least := min(v.money, v.left, v.expired, v.debt, v.from, v.waiting, v.backing, v.writtenOff.least())
 		if uint64(v.account) >= s.accounts.Len() || v.grant != 0 && !hasPrice || least < 0 {
 			return stateError("dispute %d has an amount below 0, or names an account or a grant that does not exist: %+v", slot, v)
 		}

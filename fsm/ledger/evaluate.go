@@ -57,6 +57,9 @@ func (u *unit) applyRules(op *Operation, named *namedAccounts, res *Result) (use
 	if res.Sequence < u.newestSequence() && len(u.grants) > 0 && u.follows(answersNameAllMoney) {
 		u.noteEffect(res, u.entries[before].sequence)
 	}
+	if res.Sequence < u.newestSequence() && len(u.disputes) > 0 {
+		u.tellCancelled(res)
+	}
 	if r.reported != nil {
 		res.Available = u.spendable(r.reported)
 		res.Restricted = u.levelsOf(r.reported).payer().restricted().left

@@ -332,6 +332,7 @@ func (s *State) forgetGrants(most int) {
 		s.returns.forgetGrant(k.slot, s.index)
 		s.payoffs.forgetGrant(k.slot, s.index)
 		s.unpaidDays.forgetGrant(k.slot, s.index)
+		s.undisputed.forgetGrant(k.slot, s.index)
 		t.remove(k.slot, s.index)
 	}
 }

@@ -151,6 +151,13 @@ func operationsOfKind() map[Kind][]func(*cluster) Operation {
 			return Operation{Entry: sequence, Original: OriginalOf(e)}
 		}
 	}
+	ofDebt := func(amount int64) func(*cluster) Operation {
+		return func(c *cluster) Operation {
+			c.want(CodeApplied, Operation{Kind: KindSetLimits, Credit: a, Terms: &Terms{HasDebtLimit: true, DebtLimit: 50}})
+			c.want(CodeApplied, Operation{Kind: KindCharge, Debit: a, Amount: 100_000})
+			return Operation{Credit: a, Amount: amount}
+		}
+	}
 	policy := Operation{
 		Kind: KindSetTopUp, Credit: a, Debit: b, Amount: 30,
 		Caps:  [MaxCaps]Cap{{Window: 60 * second, Limit: 9}, {Window: 3600 * second, Limit: 500}},
@@ -181,6 +188,7 @@ func operationsOfKind() map[Kind][]func(*cluster) Operation {
 			c.want(CodeApplied, Operation{Kind: KindSetVelocity, Credit: a, Terms: &Terms{Caps: []CalendarCap{{Schedule: monthly.Schedule}}}})
 			return Operation{Credit: a, Amount: 5, Terms: &Terms{Period: PeriodMonth}}
 		}},
+		KindWriteOff:      {ofDebt(0), ofDebt(5)},
 		KindPayout:        {just(Operation{Debit: a}), just(Operation{Debit: a, Amount: 5})},
 		KindChargeback:    {reversalOf(credit("", "a", 7)), reversalOf(Operation{Kind: KindGrant, Credit: a, Amount: 7})},
 		KindRefund:        {refundOfOverrun(0), refundOfOverrun(2), refundOfOverrun(9)},

@@ -23,6 +23,7 @@ var kinds = [256]func(u *unit, r *request){
 	KindHold:          (*unit).evaluateHold,
 	KindCapture:       (*unit).evaluateCapture,
 	KindCharge:        (*unit).evaluateCharge,
+	KindWriteOff:      (*unit).evaluateWriteOff,
 	KindVoid:          (*unit).evaluateVoid,
 	KindExtend:        (*unit).evaluateExtend,
 	KindSetTopUp:      (*unit).evaluateSetTopUp,

@@ -51,41 +51,44 @@ const (
 	tableUnpaidDays    = 48 // see unpaiddays.go
 	tableDailySums     = 50 // see dailylimit.go
 	tableTopUpMemories = 53 // see topupmemory.go
+	tableUnpaidDebts   = 56 // see unpaid.go
+	tableUndisputed    = 57 // see disputeduse.go
 	tableRefused       = 64 // queues 64 to 127 with ids of refused operations, one for each bucket
 )
 
 // Sizes of records in bytes, including the leading index.
 const (
-	metaBytes      = 128
-	settingsBytes  = 64
-	ledgerBytes    = 128
-	accountBytes   = 128
-	holdBytes      = 192
-	velocityBytes  = 352
-	reversalBytes  = 32
-	lowBytes       = 32
-	topUpBytes     = 240
-	policyBytes    = 512
-	memoryBytes    = 552
-	clockBytes     = 48
-	walletBytes    = 112
-	grantBytes     = holdBytes
-	debtBytes      = 64
-	priceBytes     = 80
-	disputeBytes   = 96
-	extrasBytes    = offExtrasOnly + CodeSetBytes
-	allowanceBytes = 208
-	billBytes      = 448
-	returnsBytes   = 104
-	payoffsBytes   = 32
-	unpaidBytes    = 32
-	spanBytes      = 32
-	pinBytes       = 24
-	zoneBytes      = offZoneShifts + 8*MaxShifts
-	familyBytes    = 16
-	erasureBytes   = 16
-	budgetBytes    = 16 + MaxAllCaps*calendarCapBytes
-	capListBytes   = offListRolling + MaxCaps*capBytes
+	metaBytes       = 128
+	settingsBytes   = 64
+	ledgerBytes     = 128
+	accountBytes    = 128
+	holdBytes       = 192
+	velocityBytes   = 352
+	reversalBytes   = 32
+	lowBytes        = 32
+	topUpBytes      = 240
+	policyBytes     = 512
+	memoryBytes     = 552
+	clockBytes      = 48
+	walletBytes     = 112
+	grantBytes      = holdBytes
+	debtBytes       = 64
+	priceBytes      = 80
+	disputeBytes    = 96
+	extrasBytes     = offExtrasOnly + CodeSetBytes
+	allowanceBytes  = 208
+	billBytes       = 448
+	returnsBytes    = 104
+	payoffsBytes    = 32
+	unpaidBytes     = 32
+	unpaidDebtBytes = 24
+	spanBytes       = 32
+	pinBytes        = 24
+	zoneBytes       = offZoneShifts + 8*MaxShifts
+	familyBytes     = 16
+	erasureBytes    = 16
+	budgetBytes     = 16 + MaxAllCaps*calendarCapBytes
+	capListBytes    = offListRolling + MaxCaps*capBytes
 )
 
 const (

@@ -149,6 +149,9 @@ func (u *unit) oweAgain(r *request, g *grantDraft, amount int64, isDisputed bool
 	v.sequence = e.sequence * uint64(bit(isDisputed))
 	g.payoffs.undone += amount
 	u.noteDisputed(e, t.debt)
+	if ok && !isDisputed {
+		u.leaveUnpaidBeyondOverdraft(t, amount)
+	}
 	return ok
 }
 

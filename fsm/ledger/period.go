@@ -86,6 +86,10 @@ func (u *unit) billBeside(g *grantDraft) *bill {
 	if c, ok := u.state.bills.reader(g.slot); ok && !g.created && g.bill == nil {
 		g.bill = new(bill)
 		g.bill.code(&c)
+		if c, ok := u.state.undisputed.reader(g.slot); ok {
+			g.bill.undisputed = new(bill)
+			g.bill.undisputed.code(&c)
+		}
 	}
 	return g.bill
 }
@@ -148,7 +152,10 @@ func (p *period) withdrawn() (credit int64) {
 
 func (p *period) used() int64 { return p.had() - p.takeable() - p.withdrawn() }
 
-func (p *period) noteUse() { p.setUse(p.used()) }
+func (p *period) noteUse() {
+	p.keepUndisputedBill()
+	p.setUse(p.used())
+}
 
 // price returns what the period's standing grants should cost. If a downgrade finds credit
 // withdrawn, the customer has only what was used, and pays for that as if the downgrade had come

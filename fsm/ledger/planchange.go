@@ -81,7 +81,7 @@ func (u *unit) collectExcess(d *walletDraft) {
 		}
 		p.regainCovered()
 		if i := slices.IndexFunc(p.standing, func(g *grantDraft) bool { return g.isWon }); i >= 0 {
-			p.noteWonUse(p.standing[i])
+			p.noteWonUse(i)
 		}
 		p.noteUse()
 		if p.had() > p.credit.whole {

@@ -84,6 +84,9 @@ func (p *period) endPlan(at int64) {
 
 // switchAt puts a plan in force from an instant on, in place of an end that was to come later.
 func (p *period) switchAt(at int64, next plan) bool {
+	if p.undisputed != nil {
+		(&period{periodKey: p.periodKey, bill: p.undisputed, u: p.u}).switchAt(at, next)
+	}
 	if before := *p.bill; p.u.follows(downgradesNeverCharge) {
 		defer p.limitExcess(&before)
 	}

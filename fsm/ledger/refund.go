@@ -21,6 +21,10 @@ type refund struct {
 	// unrefusable is set if nothing can refuse the refund. It then fills no more grants than an
 	// account may have, and the rest stays plain balance.
 	unrefusable bool
+	// unpaid is what is still to refund of the unpaid debt that the charge had made.
+	unpaid int64
+	// eventTime is that of the operation, for the entries that cancel write-offs.
+	eventTime int64
 }
 
 // take returns the share of the refund in the next part that was drawn.
@@ -32,10 +36,17 @@ func (f *refund) take(part int64) int64 {
 	return n
 }
 
-// sendBack sends a reversal's amount back to the grants and caps of the credited account. before is
-// the sum of earlier refunds of the same entry. It returns CodeApplied, or the reason to refuse the
-// reversal.
-func (u *unit) sendBack(e *entryDraft, mv movement, before int64) Code {
+// newRefund begins the refund of a reversal's entry. before is the sum of earlier refunds of the
+// same entry.
+func newRefund(e *entryDraft, before int64) refund {
+	unpaid := max(0, min(e.Amount, e.Op.GetSource().Unpaid-before)) // it was drawn last
+	return refund{entry: e, before: before, amount: e.Amount, unpaid: unpaid, eventTime: e.Op.EventTime}
+}
+
+// sendBack sends a reversal's amount back to the grants and caps of the credited account. It
+// returns CodeApplied, or the reason to refuse the reversal.
+func (u *unit) sendBack(f *refund, mv movement) Code {
+	e := f.entry
 	op, source := e.Op, e.Op.GetSource()
 	spender := mv.to
 	if len(source.Levels) > 0 && uint64(source.Levels[0].Slot) < u.state.accounts.Len() {
@@ -49,7 +60,6 @@ func (u *unit) sendBack(e *entryDraft, mv movement, before int64) Code {
 		}
 	}
 
-	f := &refund{entry: e, before: before, amount: e.Amount}
 	if !u.hasHadWallet(mv.to) {
 		u.refundOwed(f, op, mv)
 		return CodeApplied

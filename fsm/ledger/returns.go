@@ -63,6 +63,11 @@ func (s *State) commitReturns(g *grantDraft) {
 	}
 	if g.bill != nil {
 		s.bills.write(g.slot, s.index, g.bill.code)
+		if g.bill.undisputed != nil {
+			s.undisputed.write(g.slot, s.index, g.bill.undisputed.code)
+		} else {
+			s.undisputed.forgetGrant(g.slot, s.index)
+		}
 	}
 }
 

@@ -71,13 +71,28 @@ func (u *unit) evaluateReverse(r *request) {
 		mv.side = SideCredit
 	}
 	r.sides = [3]*accountDraft{SideNone: mv.subject(), SideDebit: payer, SideCredit: mv.to}
-	if !u.checkMovement(r, mv) {
+	switch {
+	case op.GetSource().WriteOff:
+		u.undoWriteOff(r, payer, before)
+		return
+	case !u.checkMovement(r, mv):
 		return
 	}
+	writeOffs := u.writeOffsAfter(mv.to, op.Entry)
+	credit := u.creditAgainst(writeOffs, mv.to)
 	if op.Original.Kind == EntryChargeback {
 		u.undoChargeback(r, mv)
-		return
+	} else {
+		u.undoEntry(r, mv, before)
 	}
+	if len(writeOffs) > 0 && r.res.Code == CodeApplied {
+		u.collectCredit(mv.to, writeOffs, u.creditAgainst(writeOffs, mv.to)-credit, op.EventTime)
+	}
+}
+
+// undoEntry reverses a movement, or a part of it. before is the sum of its earlier reversals.
+func (u *unit) undoEntry(r *request, mv movement, before int64) {
+	op, payer := r.op, mv.from.spender()
 	rest := op.Original.Amount - before - u.chargedBack(payer, op.Entry).money
 	if rest == 0 {
 		r.refuse(CodeAlreadyReversed, SideNone)
@@ -93,13 +108,15 @@ func (u *unit) evaluateReverse(r *request) {
 	if e == nil {
 		return
 	}
+	f := newRefund(e, before)
 	if op.Original.Kind == EntryPayout { // no grant paid it, and no cap counted it
 		e.extend().OfPayout = true
-	} else if code := u.sendBack(e, mv, before); code != CodeApplied {
+	} else if code := u.sendBack(&f, mv); code != CodeApplied {
 		r.takeBack(code, SideCredit)
 		return
 	}
-	u.collectReversed(e, mv, cash)
+	u.noteUnpaid(mv.to)
+	u.collectReversed(e, mv, cash, f.unpaid)
 	u.acceptReversal(r, e, before)
 }
 

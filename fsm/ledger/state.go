@@ -33,6 +33,7 @@ type State struct {
 	returns    grantSideTable
 	payoffs    grantSideTable
 	unpaidDays grantSideTable
+	undisputed grantSideTable
 	allowances allowanceTable
 	pins       slotTable
 	debts      debtTable

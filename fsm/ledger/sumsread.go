@@ -86,8 +86,8 @@ type Holdings struct {
 	Granted, AtFace []int64
 	// Foreign has the values of the grants whose price is in another currency.
 	Foreign []ForeignValue
-	// Disputed has the debts from chargebacks.
-	Disputed map[uint32]int64
+	// Disputed has the debts from chargebacks, and Unpaid those beyond the overdraft.
+	Disputed, Unpaid map[uint32]int64
 }
 
 // ForeignValue is the deferred value of one grant, in minor units of its currency.
@@ -99,9 +99,9 @@ type ForeignValue struct {
 
 // PinHoldings does the same as PinFreeCredit for the holdings.
 func (s *State) PinHoldings(p *Pinned, lock sync.Locker) *Holdings {
-	h := &Holdings{Disputed: map[uint32]int64{}}
+	h := &Holdings{Disputed: map[uint32]int64{}, Unpaid: map[uint32]int64{}}
 	p.moreBytes = func() uint64 {
-		return sliceBytes(h.Granted) + sliceBytes(h.AtFace) + sliceBytes(h.Foreign) + mapBytes(h.Disputed)
+		return sliceBytes(h.Granted) + sliceBytes(h.AtFace) + sliceBytes(h.Foreign) + mapBytes(h.Disputed) + mapBytes(h.Unpaid)
 	}
 	p.begin = func() { // without the lock, because these may be large
 		h.Granted = make([]int64, p.count)
@@ -112,6 +112,7 @@ func (s *State) PinHoldings(p *Pinned, lock sync.Locker) *Holdings {
 		sideView{s.space.ViewOf(lock, tableGrants), grantBytes, h.noteGrant},
 		sideView{s.space.ViewOf(lock, tablePrices), priceBytes, h.notePrice},
 		sideView{s.space.ViewOf(lock, tableDebts), debtBytes, h.noteDebt},
+		sideView{s.space.ViewOf(lock, tableUnpaidDebts), unpaidDebtBytes, h.noteUnpaid},
 	)
 	return h
 }
@@ -142,5 +143,11 @@ func (h *Holdings) noteDebt(rec []byte) {
 	var v debt
 	if v.decode(rec); v.disputed != 0 {
 		h.Disputed[v.account] = v.disputed
+	}
+}
+
+func (h *Holdings) noteUnpaid(rec []byte) {
+	if amount := i64(rec[offUnpaidAmount:]); amount != 0 {
+		h.Unpaid[le.Uint32(rec[offUnpaidAccount:])] = amount
 	}
 }

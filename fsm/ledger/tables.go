@@ -84,6 +84,11 @@ func (s *State) declareTables() *ids.Tables {
 			id: tableTopUpMemories, recordBytes: memoryBytes, field: &s.memories.table, forget: s.memories.forgetDerived,
 			rebuild: s.rebuildMemories,
 		},
+		{id: tableUnpaidDebts, recordBytes: unpaidDebtBytes, field: &s.debts.unpaid},
+		{
+			id: tableUndisputed, recordBytes: billBytes, field: &s.undisputed.table, forget: s.undisputed.forgetDerived,
+			rebuild: s.linker(&s.undisputed),
+		},
 	}
 	for _, row := range s.tables {
 		*row.field = s.space.Table(row.id, row.recordBytes)

@@ -167,14 +167,3 @@ func (p *period) billWonDisputes() {
 		g.unpaidDays = unpaidDays{}
 	}
 }
-
-// noteWonUse follows the reversal of a chargeback. What was spent of that payment counts as used
-// again, under the totals that the period had paid for, and not under those of a later downgrade.
-func (p *period) noteWonUse(won *grantDraft) {
-	if won.wasRevoked && won.left > 0 { // that credit would count as used
-		p.u.revokeLate(won)
-	}
-	if used := p.used(); used > p.lastUse() && p.had() > p.credit.whole {
-		p.addUse(use{used, p.had(), money{paidFor(p.standing, won.currency()), won.currency()}})
-	}
-}

@@ -235,6 +235,12 @@ const (
 	topUpsFollowTheDebt         rule = Version14 // see topupdebt.go
 )
 
+// What version 14 decides differently about debts and disputes.
+const (
+	debtIsEarnedWhenPaid rule = Version14 // see unpaid.go
+	wonUseKeepsItsRate   rule = Version14 // see disputeduse.go
+)
+
 // follows reports whether a rule is in force.
 func (s *State) follows(r rule) bool { return s.meta.version >= uint32(r) }
 

@@ -11,7 +11,8 @@ type Column uint8
 // The columns of a report. Those before TransferredOut raise the balance, and the others lower it.
 // Callers see PaidOut and ChargedBack as parts of what was revoked. A reversal lowers these two.
 // OpeningBalances is a net amount that raises the balance. Callers see it as a part of
-// TransferredIn. Uncharged changes no balance.
+// TransferredIn. Uncharged changes no balance. WrittenOff raises the balance, and a reversal lowers
+// that column.
 const (
 	PaidIn Column = iota
 	Granted
@@ -25,6 +26,8 @@ const (
 	ChargedBack
 	OpeningBalances
 	Uncharged
+	noColumn // of a record whose entry has no posting
+	WrittenOff
 	columns
 )
 
@@ -33,7 +36,7 @@ func (c Column) change(amount int64) int64 {
 	switch {
 	case c == Uncharged:
 		return 0
-	case c < TransferredOut || c == OpeningBalances:
+	case c < TransferredOut || c == OpeningBalances || c == WrittenOff:
 		return amount
 	}
 	return -amount
@@ -92,7 +95,7 @@ var (
 func counts(e *format.Entry) bool {
 	x := e.More()
 	return e.Amount != 0 || e.Kind == format.EntryGrantCarried || e.Kind == format.EntryDebtPaid || x.Chargeback != nil || x.Uncharged != 0 ||
-		x.Grant != nil && (x.Grant.Value.Change != 0 || x.Grant.HasReturned || e.Kind == format.EntryAllowanceGranted)
+		x.Unpaid != 0 || x.Grant != nil && (x.Grant.Value.Change != 0 || x.Grant.HasReturned || e.Kind == format.EntryAllowanceGranted)
 }
 
 // appendPostings appends what an entry means for the account at slot, which is one of its accounts.
@@ -118,6 +121,8 @@ func (r roles) appendPostings(list []posting, e *format.Entry, slot uint32, code
 	case r[slot] != customer:
 		p.column = transfer(!pays)
 		return append(list, p)
+	case x.WriteOff:
+		p.column, p.amount = WrittenOff, signed(e.Amount, !pays)
 	case x.OpeningBalance && pays:
 		p.column = OpeningBalances
 		p.amount = -e.Amount

@@ -21,6 +21,7 @@ const (
 	Expiry
 	Transfer
 	Adjustment
+	WriteOff
 )
 
 // HistoryRow is a day's charges or refunds with one reference, what has followed from that day's
@@ -73,7 +74,7 @@ func (h *historyPage) rowOf(e *format.Entry) (row HistoryRow, ok bool, err error
 	}
 	row.isGrouped = isRepayment || isConsequence(e)
 	row.Reference = publicReference(e)
-	if row.Kind == Transfer {
+	if row.Kind == Transfer || row.Kind == WriteOff {
 		return row, true, nil
 	}
 	return row, true, h.describePayment(&row, e)
@@ -101,7 +102,7 @@ func isConsequence(e *format.Entry) bool {
 	switch e.Kind {
 	case format.EntryGrantExpired:
 		return true
-	case format.EntryGrantRevoked:
+	case format.EntryGrantRevoked, format.EntryReversal:
 		return e.IsAutomatic()
 	}
 	return e.AddsToGrant() && e.Extension.Grant.Price == 0
@@ -143,6 +144,8 @@ func (r roles) historyKind(e *format.Entry, column Column) HistoryKind {
 		return Charge
 	case column == Refunded:
 		return Refund
+	case column == WrittenOff:
+		return WriteOff
 	case column == Expired, column == Revoked && x.Grant != nil && isAboutExpiry(e):
 		return Expiry
 	case x.Chargeback != nil, x.Grant != nil && isAboutExpiry(e):

@@ -17,16 +17,14 @@ type record struct {
 	// codeDistance says how far back the entry lies from which the code is inherited. 0: none.
 	codeDistance uint64
 	// What the entry added to credit for certain codes, to credit in grants, to the debt from
-	// chargebacks, and to the value of grants in currency.
-	restricted, inGrants, disputed, deferred int64
-	currency                                 currency
-	kind                                     format.EntryKind
-	direction                                fsm.Kinds
+	// chargebacks, to the unpaid debt, and to the value of grants in currency.
+	restricted, inGrants, disputed, unpaid, deferred int64
+	currency                                         currency
+	kind                                             format.EntryKind
+	direction                                        fsm.Kinds
 }
 
 func (r *record) kinds() fsm.Kinds { return fsm.KindOf(r.kind) | r.direction }
-
-const noColumn = columns
 
 // currency holds the letters of a currency's code, the first in its lowest byte. 0 is the ledger's
 // asset.
@@ -80,7 +78,7 @@ func (v *view) recordsOf(e *format.Entry, slot uint32, code entryCode) []record 
 func (v *view) addValues(list []record, blank *record, e *format.Entry, slot uint32) []record {
 	s := &v.side
 	s.setChanges(e, slot)
-	list[0].inGrants, list[0].disputed = e.ChangeOf(slot)-s.toPlain, s.disputed
+	list[0].inGrants, list[0].disputed, list[0].unpaid = e.ChangeOf(slot)-s.toPlain, s.disputed, s.unpaid
 	if s.err != nil {
 		list[0].deferred, list[0].currency = 1, overflowed
 	}
@@ -107,7 +105,7 @@ func (r *record) expireCode(expired uint64) {
 }
 
 // recordFields is the number of fields in an encoded record.
-const recordFields = 19
+const recordFields = 20
 
 // encode appends a record as its difference from the record before. Differences may wrap, which
 // decoding undoes. The most frequent fields come first, so that their mask takes one byte.
@@ -128,7 +126,7 @@ func (r *record) encode(b []byte, before *record) []byte {
 		uint64(r.kind^before.kind)<<1|uint64(r.direction^before.direction), uint64(r.child^before.child),
 		zigzag(int64(r.previous-before.linkFrom(r.sequence))), zigzag(r.free), zigzag(r.inGrants), zigzag(r.deferred),
 		r.codeDistance<<1|unknown, event, uint64(r.spender^r.child),
-		uint64(r.currency^before.currency), zigzag(r.late), zigzag(r.restricted), zigzag(r.disputed), wholeEvent)
+		uint64(r.currency^before.currency), zigzag(r.late), zigzag(r.restricted), zigzag(r.disputed), wholeEvent, zigzag(r.unpaid))
 }
 
 // decodeNext turns a record into the record that follows it.
@@ -158,7 +156,8 @@ func (r *record) decodeNext(n *numbers) {
 	r.late = unzigzag(f[15])
 	r.restricted = unzigzag(f[16])
 	r.disputed = unzigzag(f[17])
-	n.bad = n.bad || r.column > noColumn || r.previous >= r.sequence
+	r.unpaid = unzigzag(f[19])
+	n.bad = n.bad || r.column >= columns || r.previous >= r.sequence
 }
 
 // linkFrom returns the previous entry of the same account's next record, whose entry is sequence.

@@ -27,6 +27,8 @@ const (
 	LineOpeningBalances
 	// LineAdded is the value that credit gained when a grant paid for a transfer at face value.
 	LineAdded
+	// LineBadDebt is the receivable debt that was written off, less reversals.
+	LineBadDebt
 	LineEarned
 	LineBreakage
 	LineRevoked
@@ -39,8 +41,9 @@ const (
 // Position is what stands between a business and its customers at an instant.
 type Position struct {
 	// Deferred is what customers have paid for the credit that they still have. Receivable is what
-	// they owe, without Disputed, the debt from chargebacks, which is earned only when it is paid.
-	Deferred, Receivable, Disputed int64
+	// they owe, without the debt that is earned only when it is paid. That is Disputed, the debt
+	// from chargebacks, and Unpaid, what charges owe beyond the overdraft.
+	Deferred, Receivable, Disputed, Unpaid int64
 }
 
 // Revenue is the revenue report for one currency, in its minor units.
@@ -51,6 +54,8 @@ type Revenue struct {
 	Lines            [lines]int64
 	// Ending is the part of the closing value that expired at the instant of the close.
 	Ending int64
+	// WrittenOff is all debt that was written off, less reversals. It includes LineBadDebt.
+	WrittenOff int64
 }
 
 // RevenueReport adds up what a ledger's customers have paid, as of one state. The caller must close
@@ -68,11 +73,10 @@ type RevenueReport struct {
 	pinned   *fsm.Accounts
 	holdings *ledger.Holdings
 
-	// selected, plain and disputed are by the account's slot. The last two go back in time with
-	// the scan.
-	selected []bool
-	plain    []int64
-	disputed map[uint32]int64
+	// These are by the account's slot. All but selected go back in time with the scan.
+	selected         []bool
+	plain            []int64
+	disputed, unpaid map[uint32]int64
 
 	tally tally
 	// rows begins with the ledger's asset. Until Run ends, Opening has the changes of the period.
@@ -173,7 +177,7 @@ func (r *RevenueReport) readPresent() error {
 		if selected, _ := s.selects(a, (r.named == nil || r.named[a.Slot]) && r.filter.Selects(a)); selected {
 			r.selected[a.Slot] = true
 			h.Granted[a.Slot] = a.Posted - h.Granted[a.Slot] // its memory becomes that of plain
-			r.addPosition(now, new(positionOf(h.Granted[a.Slot], h.Disputed[a.Slot])))
+			r.addPosition(now, new(positionOf(h.Granted[a.Slot], h.Disputed[a.Slot], h.Unpaid[a.Slot])))
 			r.tally.add(&now.Deferred, h.AtFace[a.Slot])
 		}
 		return r.step(1)
@@ -188,15 +192,15 @@ func (r *RevenueReport) readPresent() error {
 		}
 	}
 	r.plain = h.Granted
-	r.disputed = h.Disputed
+	r.disputed, r.unpaid = h.Disputed, h.Unpaid
 	r.holdings = nil
 	return nil
 }
 
-// positionOf returns the position of a plain balance, of which some is debt from chargebacks.
-func positionOf(plain, disputed int64) Position {
-	undisputed := plain + disputed
-	return Position{Deferred: max(0, undisputed), Receivable: -min(0, undisputed), Disputed: disputed}
+// positionOf returns the position of a plain balance, of which some is debt that is not earned.
+func positionOf(plain, disputed, unpaid int64) Position {
+	booked := plain + disputed + unpaid
+	return Position{Deferred: max(0, booked), Receivable: -min(0, booked), Disputed: disputed, Unpaid: unpaid}
 }
 
 // scanBack undoes the entries after the period, and counts the other entries, the newest first.
@@ -252,7 +256,7 @@ func (r *RevenueReport) lastEntry() (last uint64, err error) {
 // undo takes a record from after the period out of the closing positions. The order of such records
 // does not matter, because a position depends only on the balances that remain.
 func (r *RevenueReport) undo(slot uint32, later *record) {
-	change := r.takeBack(slot, later.column.change(later.amount)-later.inGrants, later.disputed)
+	change := r.takeBack(slot, later.column.change(later.amount)-later.inGrants, later.disputed, later.unpaid)
 	r.subtractPosition(&r.rows[0].Closing, &change)
 	if later.currency == overflowed {
 		r.tally.err = ErrOverflow
@@ -261,16 +265,19 @@ func (r *RevenueReport) undo(slot uint32, later *record) {
 	}
 }
 
-// takeBack undoes changes of an account's plain balance and of its debt from chargebacks. It
+// takeBack undoes changes of an account's plain balance and of its debt that is not earned. It
 // returns what they had added to its position.
-func (r *RevenueReport) takeBack(slot uint32, toPlain, toDisputed int64) Position {
-	disputed := r.disputed[slot]
-	change := positionOf(r.plain[slot], disputed)
+func (r *RevenueReport) takeBack(slot uint32, toPlain, toDisputed, toUnpaid int64) Position {
+	disputed, unpaid := r.disputed[slot], r.unpaid[slot]
+	change := positionOf(r.plain[slot], disputed, unpaid)
 	r.plain[slot] -= toPlain
 	if toDisputed != 0 {
 		r.disputed[slot] -= toDisputed
 	}
-	r.subtractPosition(&change, new(positionOf(r.plain[slot], disputed-toDisputed)))
+	if toUnpaid != 0 {
+		r.unpaid[slot] -= toUnpaid
+	}
+	r.subtractPosition(&change, new(positionOf(r.plain[slot], disputed-toDisputed, unpaid-toUnpaid)))
 	return change
 }
 
@@ -280,7 +287,7 @@ func (r *RevenueReport) count(e *format.Entry, slot uint32) {
 	s := &r.side
 	s.explain(e, slot, r.roles)
 	r.tally.err = cmp.Or(r.tally.err, s.err)
-	change := r.takeBack(slot, s.toPlain, s.disputed)
+	change := r.takeBack(slot, s.toPlain, s.disputed, s.unpaid)
 	r.addPosition(&s.values[0].change, &change)
 
 	at := r.period.timeOf(e.EffectiveTime(), e.EventTime)
@@ -293,6 +300,9 @@ func (r *RevenueReport) count(e *format.Entry, slot uint32) {
 			}
 		case !r.period.beginsAfter(at):
 			r.addToPeriod(r.rowOf(v.currency), v)
+			if e.More().WriteOff {
+				r.tally.add(&r.rowOf(v.currency).WrittenOff, e.ChangeOf(slot))
+			}
 		}
 	}
 }
@@ -331,10 +341,12 @@ func (r *RevenueReport) addPosition(sum, p *Position) {
 	r.tally.add(&sum.Deferred, p.Deferred)
 	r.tally.add(&sum.Receivable, p.Receivable)
 	r.tally.add(&sum.Disputed, p.Disputed)
+	r.tally.add(&sum.Unpaid, p.Unpaid)
 }
 
 func (r *RevenueReport) subtractPosition(sum, p *Position) {
 	r.tally.subtract(&sum.Deferred, p.Deferred)
 	r.tally.subtract(&sum.Receivable, p.Receivable)
 	r.tally.subtract(&sum.Disputed, p.Disputed)
+	r.tally.subtract(&sum.Unpaid, p.Unpaid)
 }

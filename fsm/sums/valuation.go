@@ -13,9 +13,9 @@ import (
 
 // side is what an entry means for one of its accounts.
 type side struct {
-	// toPlain and disputed are what it added to the plain balance, and to the debt from
-	// chargebacks.
-	toPlain, disputed int64
+	// toPlain, disputed and unpaid are what it added to the plain balance, to the debt from
+	// chargebacks, and to the debt beyond the overdraft.
+	toPlain, disputed, unpaid int64
 	// values has one element for each currency, the ledger's asset first.
 	values []value
 	checked
@@ -43,8 +43,8 @@ func (s *side) setChanges(e *format.Entry, slot uint32) {
 	*s = side{toPlain: e.ChangeOf(slot), values: append(s.values[:0], value{})}
 	if x := e.Extension; x != nil {
 		ours := sideOfAccount(e, slot)
-		if ours == sideOfDispute(e) {
-			s.disputed = x.Disputed
+		if (ours == debitSide) == x.DebitsDebtor(e.Kind) {
+			s.disputed, s.unpaid = x.Disputed, x.Unpaid
 		}
 		if ours == sideOfParts(e) {
 			s.valueParts(e)
@@ -66,14 +66,6 @@ const (
 // sideOfAccount returns the side of the account at slot.
 func sideOfAccount(e *format.Entry, slot uint32) entrySide {
 	if e.HasDebit && e.DebitSlot == slot {
-		return debitSide
-	}
-	return creditSide
-}
-
-// sideOfDispute returns the side of the account whose disputed amount an entry changes.
-func sideOfDispute(e *format.Entry) entrySide {
-	if e.Kind == format.EntryChargeback {
 		return debitSide
 	}
 	return creditSide
@@ -116,6 +108,8 @@ func (s *side) explain(e *format.Entry, slot uint32, roles roles) {
 		s.explainGrants(LineAdded, 1)
 		s.in("").lines[LineAdded] += e.Extension.OtherDebt
 	case !e.HasDebit, e.Kind == format.EntryGrantStarted:
+	case e.More().WriteOff:
+		s.in("").lines[LineBadDebt] = signed(e.Extension.BadDebt, !pays)
 	case e.More().OpeningBalance && e.More().Grant == nil: // all that it changes, so nothing is earned
 		s.explainGrants(LineOpeningBalances, 1)
 		s.in("").lines[LineOpeningBalances] += s.toPlain

@@ -83,6 +83,7 @@ func netOf(records []record) record {
 		sum.add(&net.restricted, r.restricted)
 		sum.add(&net.inGrants, r.inGrants)
 		sum.add(&net.disputed, r.disputed)
+		sum.add(&net.unpaid, r.unpaid)
 		if net.deferred == 0 {
 			net.currency = r.currency
 		}

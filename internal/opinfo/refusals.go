@@ -254,9 +254,9 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 		}},
 	},
 	ballastv1.ResultCode_RESULT_CODE_DAILY_LIMIT_EXCEEDED: {
-		Available: "left", Room: true, Cause: "this is above your daily limit for goodwill and refunds: {amounts}{in_ledger}",
+		Available: "left", Room: true, Cause: "this is above your daily limit for goodwill, refunds and write-offs: {amounts}{in_ledger}",
 		Once:       "the next day has begun in UTC, or an operator has raised the limit",
-		StaffCause: "This is above your daily limit for goodwill and refunds. Ask a colleague, or wait until midnight UTC.",
+		StaffCause: "This is above your daily limit for goodwill, refunds and write-offs. Ask a colleague, or wait until midnight UTC.",
 	},
 
 	// Holds.
@@ -426,6 +426,10 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 	ballastv1.ResultCode_RESULT_CODE_EXCEEDS_GRANT: {
 		Available: "left", Cause: "grant {grant} has less left: {amounts}{in_ledger}", Once: "a hold or a refund has given enough back",
 		Remedy: "If the customer took back a payment for credit that is spent, use [chargeback]",
+	},
+	ballastv1.ResultCode_RESULT_CODE_EXCEEDS_DEBT: {
+		Available: "owed", Cause: "account {account} owes {available}, and only debt can be written off{in_ledger}",
+		Once: "it owes that much", StaffCause: "The customer does not owe that much.",
 	},
 	ballastv1.ResultCode_RESULT_CODE_PRICE_NEEDED: {
 		Cause:  "the allowance has a price, so a change of the present period needs a price too",

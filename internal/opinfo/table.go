@@ -105,7 +105,8 @@ var kinds = table{
 		"rollover": Money | Removable, "times": Plain | Removable, "priority": Plain | Removable, "free": Plain | Removable,
 	}},
 
-	"Payout": {Result: AmountResult, NeedsID: true, fields: fields{"account": Account | Required, "amount": Money}},
+	"Payout":   {Result: AmountResult, NeedsID: true, fields: fields{"account": Account | Required, "amount": Money}},
+	"WriteOff": {Result: AmountOnlyResult, NeedsID: true, fields: fields{"account": Account | Required, "amount": Money}},
 	"Chargeback": {Result: AmountResult, NeedsID: true, fields: fields{
 		"payment": Payment | Either, "sequence": Entry | Either, "amount": Money | InCurrency | AllIfMissing, "currency": Plain,
 		"made_by": Plain,
@@ -221,8 +222,10 @@ var answers = map[protoreflect.Name]fields{
 		"debit_posted": Money, "credit_posted": Money, "available": Money, "asked": Money, "amount": Money, "answered_at": Instant,
 		"restricted": Money, "next_allowance_at": Instant, "uncharged": Money,
 	},
-	"Effect":          {"room": Money, "owed_again": Money, "next_grant_at": Instant, "expired": Money, "rests_until": Instant},
-	"ReferenceRefund": {"amount": Money, "expired": Money, "available": Money, "held": Money, "left": Money},
+	"Effect": {
+		"room": Money, "owed_again": Money, "next_grant_at": Instant, "expired": Money, "rests_until": Instant, "write_off_cancelled": Money,
+	},
+	"ReferenceRefund": {"amount": Money, "expired": Money, "available": Money, "held": Money, "left": Money, "write_off_cancelled": Money},
 	"ReversalPreview": {"change": Money},
 	"CreditChange": {
 		"granted": Money, "revoked": Money, "charge": Money | InCurrency, "refund": Money | InCurrency,
@@ -254,7 +257,7 @@ var answers = map[protoreflect.Name]fields{
 	"Entry": {
 		"log_time": Instant, "event_time": Instant, "amount": Money, "debit_posted": Money, "credit_posted": Money, "asked": Money,
 		"due_time": Instant, "excess": Money, "disputed": Money, "debit_restricted": Money, "credit_restricted": Money,
-		"other_debt": Money, "uncharged": Money,
+		"other_debt": Money, "uncharged": Money, "unpaid": Money, "bad_debt": Money,
 	},
 	"ChargebackRecord": {"amount": Money | InCurrency, "expired": Money, "breakage": Money | InCurrency},
 	"LimitsAfter":      {"floor": Money, "ceiling": Money, "debt_limit": Money},
@@ -293,13 +296,14 @@ var answers = map[protoreflect.Name]fields{
 		"opening": Money, "paid_in": Money, "granted": Money, "transferred_in": Money, "transferred_out": Money, "used": Money,
 		"refunded": Money, "expired": Money, "revoked": Money, "closing": Money, "paid_out": Money, "charged_back": Money,
 		"opening_owed": Money, "closing_owed": Money, "opening_balances": Money, "uncharged": Money,
-		"opening_debt": Money, "closing_debt": Money,
+		"opening_debt": Money, "closing_debt": Money, "written_off": Money,
 	},
 	"Revenue": {
 		"opening": Money, "sold": Money, "earned": Money, "breakage": Money, "returned": Money, "revoked": Money, "paid_out": Money,
 		"charged_back": Money, "transferred_in": Money, "transferred_out": Money, "added": Money, "closing": Money,
 		"opening_receivable": Money, "closing_receivable": Money, "opening_disputed": Money, "closing_disputed": Money,
-		"closing_ending": Money, "opening_balances": Money,
+		"closing_ending": Money, "opening_balances": Money, "opening_unpaid": Money, "closing_unpaid": Money, "written_off": Money,
+		"bad_debt": Money,
 	},
 
 	"TopUpChange":   {"amount": Money, "until": Instant, "price": Money | InCurrency},

@@ -13,6 +13,7 @@ import (
 // The table has only what is newer than feature.OldestServed, by the names of the message and the
 // field. It leaves out fields that only pass a guard which an older leader lacks.
 var since = map[protoreflect.Name]map[protoreflect.Name]uint32{
+	"Operation":      {"write_off": 14},
 	"SetTopUpPolicy": {"retry_card": 14, "collect_debt": 14},
 }
 

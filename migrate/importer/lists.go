@@ -96,7 +96,7 @@ func originOf(account string, e *ballastv1.Entry, layout string) origin {
 	_, tag, fromContent := splitContentID(e.GetOperationId())
 	isGrant := e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_GRANT_CREATED || e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_GRANT_SCHEDULED
 	switch {
-	case listedAmount(e) == 0, opensPlan(e):
+	case listedAmount(e) == 0, opensPlan(e), e.GetWriteOff():
 		return noList
 	case e.GetOpeningBalance():
 		return markedList

@@ -41,6 +41,7 @@ var operations = [256][Actions + 1]condition{
 	format.KindRefund:       {Charges: refundsCharge},
 	format.KindReverse:      {Charges: refundsCharge, Actions: refundsCustomer},
 	format.KindGrant:        {Actions: isGoodwill},
+	format.KindWriteOff:     {Actions: always},
 	format.KindSetFrozen:    {Actions: freezesCharges},
 }
 
@@ -115,8 +116,8 @@ const LabelsDenial = "a charger may not read labels, select by them or test them
 // Denial tells a caller why an operation is not allowed, and what to do.
 func (s Scope) Denial() string {
 	if s == Actions {
-		return "a console session may only reverse a charge by its sequence number, give goodwill credit, release a hold, " +
-			"and suspend, freeze or unfreeze an account: use a token with the role writer (ballast token create)"
+		return "a console session may only reverse a charge by its sequence number, give goodwill credit, write off debt, " +
+			"release a hold, and suspend, freeze or unfreeze an account: use a token with the role writer (ballast token create)"
 	}
 	return "this needs the role writer. A charger may only debit, hold, charge, capture, void and refund charges, " +
 		"and may not move money between customers or book opening balances: use another token or certificate"

@@ -109,6 +109,7 @@ var badFields = map[string][]any{
 	// together with others, unless they are those of a read
 	"SetTopUpPolicy.off": {true},
 	// together with an amount
+	"WriteOff.account": badAccount, "WriteOff.amount": badAmount, "WriteOff.all": {true},
 	"SetTopUpPolicy.threshold": badAmount, "SetTopUpPolicy.amount": badAmount, "SetTopUpPolicy.target": {int64(1), int64(-1)},
 	"SetTopUpPolicy.back_off":          {int64(0), int64(-1), format.MinBackOff - 1, format.MaxBackOff + 1, int64(math.MaxInt64)},
 	"SetTopUpPolicy.key_lifetime":      {int64(0), int64(-1), format.MinKeyLifetime - 1, format.MaxKeyLifetime + 1, int64(math.MaxInt64)},
@@ -268,7 +269,7 @@ func eachOperation(t *testing.T, do func(kind string, o *ballastv1.Operation)) {
 func refusedRequest(operations ...*ballastv1.Operation) *outcome.Failure {
 	latest := time.Unix(1_800_000_000, 0).Add(time.Hour).UnixNano()
 	_, failure := encodeRequest(operations, &admission{
-		version: format.Version13, since: 1, payment: noPayment, charge: noPayment,
+		version: format.Version14, since: 1, payment: noPayment, charge: noPayment,
 		latest: latest, later: func() int64 {
 			return latest
 		}, next: func(_ []byte, attempt uint32) uint32 { return attempt },

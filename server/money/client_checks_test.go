@@ -158,6 +158,7 @@ func rareForms() map[protoreflect.Name][]*ballastv1.Operation {
 		"add_extra":    {op("", &ballastv1.AddExtra{Account: "x", Period: "total", Amount: 1})},
 		"create_grant": {op("", &ballastv1.CreateGrant{Account: "x", Amount: 1, ExpiresAt: 100, Price: new(int64(1)), Currency: "USD"})},
 		"revoke_grant": {op("", &ballastv1.RevokeGrant{Grant: "x", Refund: new(int64(1)), Currency: new("USD")})},
+		"write_off":    {op("", &ballastv1.WriteOff{Account: "x", All: true})},
 		"payout":       {op("", &ballastv1.Payout{Account: "x", All: true})},
 	}
 }

@@ -68,6 +68,8 @@ func fillMovement(p *ballastv1.Operation, o *format.Operation, t *format.Terms) 
 		p.Kind = &ballastv1.Operation_ExtendHold{ExtendHold: &ballastv1.ExtendHold{Hold: hold, Timeout: o.Timeout}}
 	case format.KindRefund:
 		p.Kind = &ballastv1.Operation_Refund{Refund: &ballastv1.Refund{Charge: string(t.Payment), Amount: unlessZero(o.Amount)}}
+	case format.KindWriteOff:
+		p.Kind = &ballastv1.Operation_WriteOff{WriteOff: &ballastv1.WriteOff{Account: credit, Amount: o.Amount, All: o.Amount == 0}}
 	case format.KindPayout:
 		p.Kind = &ballastv1.Operation_Payout{Payout: &ballastv1.Payout{Account: debit, Amount: o.Amount, All: o.Amount == 0}}
 	case format.KindChargeback:

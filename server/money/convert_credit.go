@@ -194,6 +194,7 @@ func fillExtension(p *ballastv1.Entry, e *fsm.StatementEntry) {
 	p.OpeningBalance, p.OtherDebt = unlessZero(x.OpeningBalance), unlessZero(x.OtherDebt)
 	p.PausesTopUps = unlessZero(x.PausesTopUps)
 	p.ChargedHold = unlessZero(x.ChargedHold)
+	p.Unpaid, p.WriteOff, p.BadDebt = unlessZero(x.Unpaid), unlessZero(x.WriteOff), unlessZero(x.BadDebt)
 	fillCaps(p, e)
 	t := x.Terms
 	if t == nil {

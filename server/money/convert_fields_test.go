@@ -19,6 +19,7 @@ func filled[S any]() (s S) {
 }
 
 func TestEveryFieldOfAReportIsCarried(t *testing.T) {
+	const unusedColumn = "Moved.12" // in summary files, that number means no column
 	reports := &Reports{books: &Books{cfg: BooksConfig{ClusterID: "cluster", Member: "a"}}}
 	protofields.CheckConverter(t, filled[sums.Head](), func(h sums.Head) *ballastv1.ReportHead {
 		return reports.headProto(&h, &ballastv1.Period{Until: 1, By: ballastv1.TimeBasis_TIME_BASIS_BOOKING})
@@ -27,7 +28,7 @@ func TestEveryFieldOfAReportIsCarried(t *testing.T) {
 	protofields.CheckConverter(t, filled[sums.Row](), func(row sums.Row) *ballastv1.AccountSums {
 		return accountSumsProto(&row, map[string]string{"plan": "pro"})
 	}, "free.opening_owed", "free.closing_owed", "free.opening_debt", "free.closing_debt", // free credit is never owed
-		"Ledger", "Scale", "Restricted") // the head has the first two
+		unusedColumn, "Ledger", "Scale", "Restricted") // the head has the first two
 
 	type totals struct {
 		sums.Totals
@@ -41,7 +42,7 @@ func TestEveryFieldOfAReportIsCarried(t *testing.T) {
 		}
 		return all
 	}, "free.opening_owed", "free.closing_owed", "free.opening_debt", "free.closing_debt",
-		"Totals.Children") // only one account's report has children
+		unusedColumn, "Totals.Children") // only one account's report has children
 }
 
 func TestEveryFieldOfRevenueIsCarried(t *testing.T) {

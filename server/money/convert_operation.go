@@ -178,6 +178,8 @@ func (r *operationReader) kind(p *ballastv1.Operation) (err error) {
 		return r.revokeGrant(k.RevokeGrant)
 	case *ballastv1.Operation_Refund:
 		return r.refund(k.Refund)
+	case *ballastv1.Operation_WriteOff:
+		return r.writeOff(k.WriteOff)
 	case *ballastv1.Operation_Payout:
 		return r.payout(k.Payout)
 	case *ballastv1.Operation_Chargeback:

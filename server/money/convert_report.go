@@ -83,6 +83,7 @@ func columnsProto(c *sums.Columns) *ballastv1.Sums {
 		TransferredIn: c.AllTransferredIn(), TransferredOut: m[sums.TransferredOut], OpeningBalances: unlessZero(m[sums.OpeningBalances]),
 		Used: m[sums.Used], Refunded: m[sums.Refunded], Expired: m[sums.Expired], Revoked: c.AllRevoked(), Closing: c.Closing,
 		PaidOut: unlessZero(m[sums.PaidOut]), ChargedBack: unlessZero(m[sums.ChargedBack]), Uncharged: unlessZero(m[sums.Uncharged]),
+		WrittenOff: unlessZero(m[sums.WrittenOff]),
 	}
 }
 

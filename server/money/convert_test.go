@@ -110,6 +110,7 @@ func validKinds() map[protoreflect.Name]any {
 		"extend_grant":  &ballastv1.ExtendGrant{Grant: "x", ExpiresIn: 1},
 		"revoke_grant":  &ballastv1.RevokeGrant{Grant: "x"},
 		"set_allowance": &ballastv1.SetAllowance{Account: "x", Amount: 1, Every: "week", Priority: new(uint32)},
+		"write_off":     &ballastv1.WriteOff{Account: "x", Amount: 1},
 		"payout":        &ballastv1.Payout{Account: "x", Amount: 1},
 		"chargeback":    &ballastv1.Chargeback{Of: &ballastv1.Chargeback_Payment{Payment: "x"}},
 		"lease_top_up":  &ballastv1.LeaseTopUp{TopUp: "x", Timeout: format.MinLease},
@@ -179,6 +180,8 @@ func TestOperationConversionIsComplete(t *testing.T) {
 			k.Every, k.From = "", "2027-01-31"
 		case "set_ledger_limits.debt_limit":
 			p.GetSetLedgerLimits().NoDebtLimit = false
+		case "write_off.all":
+			p.GetWriteOff().Amount = 0
 		case "payout.all":
 			p.GetPayout().Amount = 0
 		}

@@ -120,8 +120,9 @@ func effectProto(v *format.Effect) *ballastv1.Effect {
 	p := &ballastv1.Effect{
 		Unchanged: v.Unchanged, OwedAgain: unlessZero(v.OwedAgain), NextGrantAt: unlessZero(v.NextGrant), Expired: unlessZero(v.Expired),
 		Removed: v.Removed, Paused: unlessZero(v.Policy.Paused), RestsUntil: unlessZero(v.Policy.RestsUntil),
-		HeldBack:  unlessZero(opinfo.ObstacleName(ballastv1.TopUpObstacle(v.Policy.HeldBack))),
-		Obstacles: obstacleNames(ledger.ObstacleSet(v.Policy.Obstacles)),
+		HeldBack:          unlessZero(opinfo.ObstacleName(ballastv1.TopUpObstacle(v.Policy.HeldBack))),
+		Obstacles:         obstacleNames(ledger.ObstacleSet(v.Policy.Obstacles)),
+		WriteOffCancelled: unlessZero(v.WriteOffCancelled),
 	}
 	if ballastv1.TopUpObstacle(v.Policy.HeldBack) == ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_FINAL_DECLINE { // no try follows the wait
 		p.RestsUntil = nil

@@ -10,7 +10,7 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// This file has what prices, payouts and chargebacks need of the server.
+// This file has what prices, payouts, write-offs and chargebacks need of the server.
 
 // paymentFunc returns what the payment with an id moved, and its entry. Both are zero if there is
 // none. An error ends the request.
@@ -83,7 +83,16 @@ func soldIn(store Store, own *format.Entry) (uint64, error) {
 
 func (r *operationReader) payout(p *ballastv1.Payout) error {
 	r.op.Kind, r.op.Debit, r.op.Amount = format.KindPayout, r.bytes(p.GetAccount()), p.GetAmount()
-	if p.GetAmount() < 0 || p.GetAll() == (p.GetAmount() != 0) {
+	return checkAmountOrAll(p.GetAmount(), p.GetAll())
+}
+
+func (r *operationReader) writeOff(p *ballastv1.WriteOff) error {
+	r.op.Kind, r.op.Credit, r.op.Amount = format.KindWriteOff, r.bytes(p.GetAccount()), p.GetAmount()
+	return checkAmountOrAll(p.GetAmount(), p.GetAll())
+}
+
+func checkAmountOrAll(amount int64, all bool) error {
+	if amount < 0 || all == (amount != 0) {
 		return &format.FieldError{Field: "amount", Problem: "want either 1 to 2^63-1 minor units, or all"}
 	}
 	return nil

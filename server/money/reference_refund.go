@@ -304,7 +304,8 @@ func (f *referenceRefund) answer(ctx context.Context, given refundSums, replayed
 	answer := &ballastv1.ReferenceRefund{
 		Operation: r.GetId(), Account: r.GetAccount(), Reference: r.GetReference(), Ledger: head.Ledger.Name, Scale: uint32(head.Ledger.Scale),
 		Replayed: replayed, Charges: given.charges, Amount: given.amount, Expired: given.effect.GetExpired(), Changes: given.effect.GetChanges(),
-		NewerCharges: sumsOf(f.plan.newer).charges, Sequence: f.plan.sequence, Refusal: f.refusal, RefusedEntry: f.refused,
+		WriteOffCancelled: unlessZero(given.effect.GetWriteOffCancelled()),
+		NewerCharges:      sumsOf(f.plan.newer).charges, Sequence: f.plan.sequence, Refusal: f.refusal, RefusedEntry: f.refused,
 		Estimated: given.isEstimate,
 	}
 	if expired := head.Beginning.Sequence; expired != 0 {

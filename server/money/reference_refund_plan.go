@@ -60,6 +60,7 @@ func (s *refundSums) addEffect(effect *ballastv1.Effect) {
 		s.effect = &ballastv1.Effect{}
 	}
 	s.effect.Expired = new(s.effect.GetExpired() + effect.GetExpired())
+	s.effect.WriteOffCancelled = unlessZero(s.effect.GetWriteOffCancelled() + effect.GetWriteOffCancelled())
 	for _, change := range effect.GetChanges() {
 		sum := &ballastv1.CreditChange{Currency: change.Currency}
 		same := func(c *ballastv1.CreditChange) bool { return c.GetCurrency() == change.GetCurrency() }

@@ -84,6 +84,8 @@ func revenueProto(r *sums.Revenue, l *ledger.LedgerInfo) *ballastv1.Revenue {
 		Revoked: m[sums.LineRevoked], PaidOut: m[sums.LinePaidOut], ChargedBack: m[sums.LineChargedBack],
 		TransferredIn: m[sums.LineTransferredIn] + m[sums.LineOpeningBalances], TransferredOut: m[sums.LineTransferredOut],
 		OpeningBalances: unlessZero(m[sums.LineOpeningBalances]), ClosingEnding: unlessZero(r.Ending),
+		OpeningUnpaid: unlessZero(r.Opening.Unpaid), ClosingUnpaid: unlessZero(r.Closing.Unpaid),
+		WrittenOff: unlessZero(r.WrittenOff), BadDebt: unlessZero(m[sums.LineBadDebt]),
 	}
 	p.Returned = p.GetRevoked() + p.GetPaidOut() + p.GetChargedBack()
 	switch decimals, isForeign := limits.CurrencyDecimals(r.Currency); {

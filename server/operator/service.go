@@ -116,6 +116,8 @@ type Service struct {
 	ballastv1.UnimplementedOperatorServiceServer
 	cfg    Config
 	leader func() *ballastv1.LeaderHint
+	// workers is nil until Sinks.Workers has made it.
+	workers *Workers
 	// changing has a token while a change of the membership is in progress. There is only one at a
 	// time.
 	changing chan struct{}

@@ -43,6 +43,11 @@ func (o *Service) RaiseClusterVersion(
 	if failure := everyVoterSearches(apply, before, wanted); failure != nil {
 		return nil, failure
 	}
+	if r.GetVersion() == 0 {
+		if failure := o.checkSinks(c.ctx, before, wanted); failure != nil {
+			return nil, failure
+		}
+	}
 	answer := &ballastv1.RaiseClusterVersionResponse{Before: before, Version: wanted}
 	if before < proposal.Version14 && wanted >= proposal.Version14 {
 		if failure := o.checkDebtLimits(before, r.GetKeepDebtLimits()); failure != nil {

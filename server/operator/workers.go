@@ -29,7 +29,11 @@ type Workers struct {
 }
 
 // Workers returns the worker service of the cluster. Its Run must be running.
-func (s *Sinks) Workers() *Workers { return &Workers{sinks: s} }
+func (s *Sinks) Workers() *Workers {
+	w := &Workers{sinks: s}
+	s.operator.workers = w
+	return w
+}
 
 // workerOf returns the worker that a record of the table of sinks stands for.
 func workerOf(record string) WorkerID {

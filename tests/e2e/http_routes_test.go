@@ -42,6 +42,7 @@ var requests = map[string]string{
 	"POST /v1/reversals":                        `{"sequence": SEQUENCE}`,
 	"POST /v1/accounts/{account}/caps/extra":    `{"period": "day", "amount": "1"}`,
 	"POST /v1/payouts":                          `{"account": "in-usd", "amount": "1"}`,
+	"POST /v1/write-offs":                       `{"account": "in-usd", "amount": "1"}`,
 	"POST /v1/refunds":                          `{"charge": "CHARGE"}`,
 	"POST /v1/chargebacks":                      `{"sequence": SEQUENCE}`,
 	"POST /v1/groups":                           `{"operations": [{"credit": {"account": "in-usd", "amount": "1"}}]}`,

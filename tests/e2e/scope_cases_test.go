@@ -49,6 +49,8 @@ var scopeCases = []scopeCase{
 	{writersOnly, "reverse", "reversals", `"sequence":PAID`, ""},
 	{writersOnly, "reverse", "reversals", `"sequence":DISPUTED`, ""},
 	{staff, "create_grant", "grants", `"account":"bob","amount":"1","free":true`, ""},
+	{staff, "write_off", "write-offs", `"account":"dan","amount":"1"`, ""},
+	{writersOnly, "reverse", "reversals", `"sequence":FORGIVEN,"amount":"1"`, ""},
 	{writersOnly, "create_grant", "grants", `"account":"bob","amount":"1"`, ""},
 	{writersOnly, "extend_grant", "grants/{grant}/extend", `"grant":"granted","expires_in":"1h"`, ""},
 	{writersOnly, "revoke_grant", "grants/{grant}/revoke", `"grant":"granted"`, ""},

@@ -99,6 +99,9 @@ func (s *scopes) prepare() {
 	s.do("paid", client.NewPayout("ann", 10))
 	s.do("disputed", client.NewChargeback(client.Dispute{Payment: "funded"}, client.WithDisputed(10)))
 	s.do("granted", client.NewCreateGrant("bob", 10, client.GrantTerms{}))
+	s.do("dan", client.NewCreateAccount("dan", "units", client.Limits{}))
+	s.do("owed", client.NewCharge("dan", 1000))
+	s.do("forgiven", client.NewWriteOff("dan", 10))
 	s.do("cem", client.NewCreateAccount("cem", "units", client.Limits{}))
 	s.do("policy", client.NewSetTopUpPolicy("cem", client.TopUpPolicy{Threshold: 10, Amount: 50}))
 	for topUp, err := range s.operator.ListTopUps(s.ctx, false) {

@@ -26,6 +26,7 @@ func revenueOfReport(t *testing.T, c *client.Client) figures {
 			"sold": r.GetSold(), "earned": r.GetEarned(), "breakage": r.GetBreakage(), "revoked": r.GetRevoked(), "paid_out": r.GetPaidOut(),
 			"charged_back": r.GetChargedBack(), "transferred_in": r.GetTransferredIn(), "transferred_out": r.GetTransferredOut(),
 			"added": r.GetAdded(), "closing": r.GetClosing(), "receivable": r.GetClosingReceivable(), "disputed": r.GetClosingDisputed(),
+			"unpaid": r.GetClosingUnpaid(),
 		} {
 			f[line+" "+currency] = units
 		}
@@ -36,7 +37,7 @@ func revenueOfReport(t *testing.T, c *client.Client) figures {
 // revenueOf works the revenue report out from rows, as docs/reference/reports.md describes it.
 func revenueOf(rows []warehouseRow) figures {
 	f := figures{}
-	plain, disputed := map[string]int64{}, map[string]int64{} // by account
+	plain, disputed, unpaid := map[string]int64{}, map[string]int64{}, map[string]int64{} // by account
 	for _, r := range rows {
 		for _, account := range []string{r.debit, r.credit} {
 			if !isCustomer(account) || !r.hasValue() {
@@ -46,20 +47,22 @@ func revenueOf(rows []warehouseRow) figures {
 			s.addLines(f)
 			s.addGains(f, "closing", 1)
 			plain[account] += s.toPlain
-			if s.pays == (r.kind == "chargeback") {
+			if s.pays == slices.Contains([]string{"debit", "hold_captured", "chargeback"}, r.kind) {
 				disputed[account] += r.rest.GetDisputed()
+				unpaid[account] += r.rest.GetUnpaid()
 			}
 		}
 	}
 	for account, units := range plain {
-		f["closing "] += max(0, units+disputed[account])
-		f["receivable "] -= min(0, units+disputed[account])
+		f["closing "] += max(0, units+disputed[account]+unpaid[account])
+		f["receivable "] -= min(0, units+disputed[account]+unpaid[account])
 		f["disputed "] += disputed[account]
+		f["unpaid "] += unpaid[account]
 	}
 	earned := figures{} // what the other lines do not explain
 	for name, units := range f {
 		switch line, currency, _ := strings.Cut(name, " "); line {
-		case "disputed":
+		case "disputed", "unpaid":
 		case "sold", "transferred_in", "added", "receivable":
 			earned["earned "+currency] += units
 		default:
@@ -74,7 +77,7 @@ func isCustomer(account string) bool { return account != "" && !strings.HasPrefi
 
 func (r warehouseRow) hasValue() bool {
 	value := cmp.Or(r.rest.GetGrant().GetValue(), &ballastv1.GrantValue{})
-	return r.amount != 0 || r.rest.GetChargeback() != nil || value.GetChange() != 0 || value.Returned != nil ||
+	return r.amount != 0 || r.rest.GetChargeback() != nil || r.rest.GetUnpaid() != 0 || value.GetChange() != 0 || value.Returned != nil ||
 		slices.Contains([]string{"grant_carried", "debt_paid", "allowance_granted"}, r.kind)
 }
 

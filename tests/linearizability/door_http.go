@@ -33,7 +33,7 @@ var routes = map[protoreflect.Name]string{
 	"set_limits": "/accounts/{account}/limits", "set_frozen": "/accounts/{account}/frozen", "set_velocity": "/accounts/{account}/caps",
 	"set_low_balance": "/accounts/{account}/low-balance", "payout": "/payouts", "chargeback": "/chargebacks",
 	"add_extra": "/accounts/{account}/caps/extra", "set_labels": "/accounts/{account}/labels",
-	"set_ledger_limits": "/ledgers/{ledger}/limits",
+	"set_ledger_limits": "/ledgers/{ledger}/limits", "write_off": "/write-offs",
 }
 
 // httpDoor is one member's HTTP with JSON.

@@ -260,7 +260,10 @@ func (d *drawer) ofBuyer() proto.Message {
 		return &ballastv1.Debit{Account: d.buyer, Amount: d.amount()}
 	case n < 55:
 		return &ballastv1.Credit{Account: d.buyer, Amount: d.amount()}
-	case n < 70 && len(d.chargebacks) > 0:
+	case n < 62:
+		amount := sometimes(d, 50, 1+d.amount()/4)
+		return &ballastv1.WriteOff{Account: d.buyer, Amount: amount, All: amount == 0}
+	case n < 75 && len(d.chargebacks) > 0:
 		e := recent(d, d.chargebacks)
 		return &ballastv1.Reverse{Sequence: e.sequence, MadeBy: e.id}
 	}

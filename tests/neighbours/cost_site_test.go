@@ -138,6 +138,7 @@ func (s *site) fill(times int) {
 	ops := []*ballastv1.Operation{
 		client.NewCreateLedger("usd", "USD", 2), client.NewCreateLedger("eur", "EUR", 2), client.NewCreateLedger("chf", "CHF", 2),
 		openAccount("org", "usd"), client.NewCredit("org", 1e12), newGrant("org"),
+		openAccount("debtor", "usd"), client.NewCharge("debtor", 1e9),
 		client.NewCreateChildAccount("mine", "org"), client.NewCreateChildAccount("quiet", "org"), client.NewDebit("quiet", 1), newHold("quiet"),
 		openAccount("eva", "eur"), client.NewSetAllowance("eva", client.Allowance{Amount: 100, Every: client.Month}), newPolicy("eva"),
 		client.NewSetCaps("eva", client.Caps{Calendar: []client.CalendarCap{{Period: client.Day, Limit: 1 << 40}}}),

@@ -86,6 +86,7 @@ var jobs = map[string]job{
 	"POST /v1/bounded-changes": {text: `{"account": "org", "amount": "-1", "bound": "0"}`},
 	"POST /v1/reversals":       {text: `{"sequence": ENTRY}`},
 	"POST /v1/payouts":         {text: `{"account": "org", "amount": "0.01"}`},
+	"POST /v1/write-offs":      {text: `{"account": "debtor", "amount": "0.01"}`},
 	"POST /v1/refunds":         {text: `{"charge": "CHARGE"}`},
 	"POST /v1/chargebacks":     {text: `{"payment": "GRANT"}`},
 	"POST /v1/groups":          {text: `{"operations": [{"create_account": {"account": "NAME", "ledger": "usd"}}, {"debit": ` + debit + `}]}`},

@@ -56,8 +56,8 @@ func DebtPaid(e *ballastv1.Entry) int64 {
 	if parts := e.GetParts(); len(parts) > 0 && parts[0].GetChargedBack() {
 		return parts[0].GetAmount()
 	}
-	if e.GetDisputed() < 0 {
-		return max(InParts(e), -e.GetDisputed())
+	if unearned := min(0, e.GetDisputed()) + min(0, e.GetUnpaid()); unearned < 0 {
+		return max(InParts(e), -unearned)
 	}
 	return InParts(e)
 }

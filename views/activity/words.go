@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/ballastdb/ballast/client/amount"
+	"github.com/ballastdb/ballast/internal/callername"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -31,6 +32,12 @@ func KindInWords(e *ballastv1.Entry) string {
 	switch kind := e.GetKind(); {
 	case kind == ballastv1.EntryKind_ENTRY_KIND_UP_TO && !IsSystem(e.GetCreditAccount()):
 		return "partial transfer"
+	case e.GetWriteOff() && e.GetReversedSequence() == 0:
+		return "write-off"
+	case e.GetWriteOff() && e.GetCaller() == callername.System:
+		return "write-off cancelled"
+	case e.GetWriteOff():
+		return "write-off reversed"
 	case opinfo.AppliedElsewhere(e):
 		return "applied in another system"
 	case e.GetFreeze().GetSuspended():
@@ -81,7 +88,7 @@ func KindInWords(e *ballastv1.Entry) string {
 func KindForStaff(e *ballastv1.Entry) string {
 	betweenCustomers := e.GetAmount() != 0 && !IsSystem(e.GetDebitAccount()) && !IsSystem(e.GetCreditAccount())
 	switch {
-	case betweenCustomers, e.GetOpeningBalance():
+	case betweenCustomers, e.GetOpeningBalance(), e.GetWriteOff():
 		return ""
 	case e.GetOverrun() && e.GetHold() == nil && !BeginsCharge(e):
 		return "Overrun charge"

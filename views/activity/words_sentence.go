@@ -74,11 +74,13 @@ func (s Style) moved(e *ballastv1.Entry) string {
 func (s Style) movement(e *ballastv1.Entry) string {
 	text := opinfo.KindName(e.GetKind())
 	switch {
+	case e.GetReversedSequence() != 0 && e.GetWriteOff():
+		text += fmt.Sprintf(" of write-off #%d", e.GetReversedSequence())
 	case e.GetReversedSequence() != 0:
 		text += fmt.Sprintf(" of #%d", e.GetReversedSequence())
 	case e.GetAsked() != 0:
 		text = "at most " + s.Amount(e.GetAsked(), e.GetScale()) + ":"
-	case e.GetOpeningBalance(), BeginsCharge(e):
+	case e.GetOpeningBalance(), e.GetWriteOff(), BeginsCharge(e):
 		text = KindInWords(e)
 	case e.GetOverrun():
 		text = "overrun " + text
@@ -225,6 +227,8 @@ func (s Style) debtPayment(e *ballastv1.Entry) string {
 	switch paid := DebtPaid(e); {
 	case paid < 0:
 		return fmt.Sprintf("grants get back %s that they had paid for %s", s.Amount(-paid, scale), account)
+	case len(e.GetParts()) == 0 && e.GetDisputed() == 0:
+		return fmt.Sprintf("%s of the debt of %s is paid", s.Amount(paid, scale), account)
 	case e.GetDisputed() != 0, chargedBack:
 		return fmt.Sprintf("%s of the debt of %s is paid, after a chargeback", s.Amount(paid, scale), account)
 	}

@@ -51,6 +51,10 @@ var withBalances = slices.Concat(
 // Uncharged is what charges could not book. It is in no other column, and changes no balance.
 var Uncharged = Column{Name: "uncharged", Of: (*ballastv1.Sums).GetUncharged}
 
+// WrittenOff is a movement that follows all other columns in files, and that people see only if it
+// is not 0. It is always paid credit.
+var WrittenOff = Column{"written_off", In, (*ballastv1.Sums).GetWrittenOff}
+
 // The columns that say more about others. They have no paid and free part, and no sign.
 var (
 	// ofRevoked are parts of what was revoked.
@@ -59,12 +63,13 @@ var (
 	ofTransferredIn = []Column{{Name: "opening_balances", Of: (*ballastv1.Sums).GetOpeningBalances}}
 	// partsOf has these parts by the name of their column.
 	partsOf  = map[string][]Column{"revoked": ofRevoked, "transferred_in": ofTransferredIn}
-	allParts = slices.Concat(ofRevoked, ofTransferredIn, []Column{Uncharged})
+	allParts = slices.Concat(ofRevoked, ofTransferredIn, []Column{Uncharged, WrittenOff})
 	// withOwed adds how much of the balances is what customers owe.
 	withOwed = slices.Concat(ofRevoked, []Column{
 		{Name: "opening_owed", Of: (*ballastv1.Sums).GetOpeningOwed}, {Name: "closing_owed", Of: (*ballastv1.Sums).GetClosingOwed},
 	}, ofTransferredIn, []Column{
 		Uncharged, {Name: "opening_debt", Of: (*ballastv1.Sums).GetOpeningDebt}, {Name: "closing_debt", Of: (*ballastv1.Sums).GetClosingDebt},
+		WrittenOff,
 	})
 )
 
@@ -80,7 +85,7 @@ type Line struct {
 // have and what they owe follow the closing balance, and then what stayed uncharged.
 func Lines(total Row) (lines []Line) {
 	detail := func(label string, amount int64) { lines = append(lines, Line{"  " + label, []int64{amount}}) }
-	for _, c := range Totals.Columns {
+	for _, c := range Totals.Shown(total) {
 		lines = append(lines, Line{c.Label(), []int64{c.Of(total.All), total.Paid(c), c.Of(total.Free)}})
 		for _, part := range partsOf[c.Name] {
 			if amount := part.Of(total.All); amount != 0 {
@@ -125,6 +130,15 @@ var (
 	Days     = Layout{"days", []string{"date"}, withBalances, allParts}
 	Totals   = Layout{"totals", nil, withBalances, withOwed}
 )
+
+// Shown returns the columns that people see of some rows. They add up to the closing balance.
+func (l Layout) Shown(rows ...Row) []Column {
+	if !slices.ContainsFunc(rows, func(row Row) bool { return WrittenOff.Of(row.All) != 0 }) {
+		return l.Columns
+	}
+	after := slices.IndexFunc(l.Columns, func(c Column) bool { return c.Name == "revoked" })
+	return slices.Insert(slices.Clone(l.Columns), after+1, WrittenOff)
+}
 
 // Header returns the names of the columns in files: the keys, the amounts, the amounts again for
 // paid and for free credit, and the details.

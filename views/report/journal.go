@@ -26,6 +26,10 @@ const (
 	earnedAccount     = "revenue:earned"
 	breakageAccount   = "revenue:breakage"
 	givenAccount      = "expenses:credit given"
+	badDebtAccount    = "expenses:bad debt"
+	// The next two always cancel out, so they show unpaid work and leave all totals as they are.
+	unpaidAccount    = "assets:delivered and unpaid:face value"
+	notEarnedAccount = "assets:delivered and unpaid:not earned"
 )
 
 // bookings turns each line of a revenue report into a debit and a credit. Together they take
@@ -43,8 +47,14 @@ var bookings = []struct {
 	{"transfers", transfersAccount, deferredAccount, fromOtherCustomers},
 	{"opening balances", openingAccount, deferredAccount, (*ballastv1.Revenue).GetOpeningBalances},
 	{"grants spent on transfers", givenAccount, deferredAccount, (*ballastv1.Revenue).GetAdded},
-	{"change in receivable", receivableAccount, deferredAccount, moreReceivable},
+	{"change in receivable", receivableAccount, deferredAccount, receivableBeforeWriteOffs},
+	{"debt written off", badDebtAccount, receivableAccount, (*ballastv1.Revenue).GetBadDebt},
+	{"change in delivered and unpaid", unpaidAccount, notEarnedAccount, moreUnpaid},
 }
+
+func receivableBeforeWriteOffs(r *ballastv1.Revenue) int64 { return moreReceivable(r) + r.GetBadDebt() }
+
+func moreUnpaid(r *ballastv1.Revenue) int64 { return r.GetClosingUnpaid() - r.GetOpeningUnpaid() }
 
 func fromOtherCustomers(r *ballastv1.Revenue) int64 {
 	return r.GetTransferredIn() - r.GetOpeningBalances() - r.GetTransferredOut()
@@ -117,12 +127,14 @@ func inWholeCoins(r *ballastv1.Revenue) *ballastv1.Revenue {
 		Revoked: round(r.GetRevoked()), PaidOut: round(r.GetPaidOut()), ChargedBack: round(r.GetChargedBack()),
 		TransferredIn: round(fromOtherCustomers(r)) + openingBalances, OpeningBalances: &openingBalances, Added: round(r.GetAdded()),
 		OpeningReceivable: round(r.GetOpeningReceivable()), ClosingReceivable: round(r.GetClosingReceivable()),
+		OpeningUnpaid: new(round(r.GetOpeningUnpaid())), ClosingUnpaid: new(round(r.GetClosingUnpaid())), BadDebt: new(round(r.GetBadDebt())),
 	}
 	earned := round(r.GetOpening()) - round(r.GetClosing())
 	for _, b := range bookings {
-		if b.credit == deferredAccount {
+		switch deferredAccount {
+		case b.credit:
 			earned += b.of(v)
-		} else {
+		case b.debit:
 			earned -= b.of(v)
 		}
 	}

@@ -40,6 +40,7 @@ var revenueLines = []revenueLine{
 	{"", "  of which opening balances", (*ballastv1.Revenue).GetOpeningBalances, true},
 	{"transferred_out", "- transferred out", (*ballastv1.Revenue).GetTransferredOut, true},
 	{"added", "+ added by spending grants", (*ballastv1.Revenue).GetAdded, true},
+	{"", "+ bad debt", (*ballastv1.Revenue).GetBadDebt, true},
 	{"", "+ change in receivable", moreReceivable, true},
 	{"closing", "deferred at close", (*ballastv1.Revenue).GetClosing, false},
 	{"", "  of which ends with the period", (*ballastv1.Revenue).GetClosingEnding, true},
@@ -49,6 +50,10 @@ var revenueLines = []revenueLine{
 	{"closing_disputed", "owed for chargebacks", (*ballastv1.Revenue).GetClosingDisputed, true},
 	{"closing_ending", "", (*ballastv1.Revenue).GetClosingEnding, false},
 	{"opening_balances", "", (*ballastv1.Revenue).GetOpeningBalances, false},
+	{"opening_unpaid", "", (*ballastv1.Revenue).GetOpeningUnpaid, false},
+	{"closing_unpaid", "delivered and unpaid", (*ballastv1.Revenue).GetClosingUnpaid, true},
+	{"written_off", "written off", (*ballastv1.Revenue).GetWrittenOff, true},
+	{"bad_debt", "", (*ballastv1.Revenue).GetBadDebt, false},
 }
 
 func moreReceivable(r *ballastv1.Revenue) int64 {

@@ -119,6 +119,7 @@ const kindNames = {
   expiry: "Credits expired",
   transfer: "Transfer",
   adjustment: "Adjustment",
+  write_off: "Debt written off",
 };
 
 /** @param {History["rows"]} history @param {Overview} overview */

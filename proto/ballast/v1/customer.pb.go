@@ -43,6 +43,9 @@ const (
 	// Any other change: an opening balance, a revoked grant, a reversed credit, a payout or a
 	// chargeback.
 	HistoryKind_HISTORY_KIND_ADJUSTMENT HistoryKind = 7
+	// Debt that was written off. The amount is negative if a write-off was reversed, or if a refund or
+	// a won dispute has cancelled it.
+	HistoryKind_HISTORY_KIND_WRITE_OFF HistoryKind = 8
 )
 
 // Enum value maps for HistoryKind.
@@ -56,6 +59,7 @@ var (
 		5: "HISTORY_KIND_EXPIRY",
 		6: "HISTORY_KIND_TRANSFER",
 		7: "HISTORY_KIND_ADJUSTMENT",
+		8: "HISTORY_KIND_WRITE_OFF",
 	}
 	HistoryKind_value = map[string]int32{
 		"HISTORY_KIND_UNSPECIFIED": 0,
@@ -66,6 +70,7 @@ var (
 		"HISTORY_KIND_EXPIRY":      5,
 		"HISTORY_KIND_TRANSFER":    6,
 		"HISTORY_KIND_ADJUSTMENT":  7,
+		"HISTORY_KIND_WRITE_OFF":   8,
 	}
 )
 
@@ -508,7 +513,7 @@ const file_ballast_v1_customer_proto_rawDesc = "" +
 	"\x06ledger\x18\x04 \x01(\tR\x06ledger\x12\x14\n" +
 	"\x05asset\x18\x05 \x01(\tR\x05asset\x12\x14\n" +
 	"\x05scale\x18\x06 \x01(\rR\x05scale\x12+\n" +
-	"\x05state\x18\a \x01(\v2\x15.ballast.v1.ReadStateR\x05state*\xe0\x01\n" +
+	"\x05state\x18\a \x01(\v2\x15.ballast.v1.ReadStateR\x05state*\xfc\x01\n" +
 	"\vHistoryKind\x12\x1c\n" +
 	"\x18HISTORY_KIND_UNSPECIFIED\x10\x00\x12\x17\n" +
 	"\x13HISTORY_KIND_CHARGE\x10\x01\x12\x17\n" +
@@ -517,7 +522,8 @@ const file_ballast_v1_customer_proto_rawDesc = "" +
 	"\x11HISTORY_KIND_GIFT\x10\x04\x12\x17\n" +
 	"\x13HISTORY_KIND_EXPIRY\x10\x05\x12\x19\n" +
 	"\x15HISTORY_KIND_TRANSFER\x10\x06\x12\x1b\n" +
-	"\x17HISTORY_KIND_ADJUSTMENT\x10\a*w\n" +
+	"\x17HISTORY_KIND_ADJUSTMENT\x10\a\x12\x1a\n" +
+	"\x16HISTORY_KIND_WRITE_OFF\x10\b*w\n" +
 	"\fCreditOrigin\x12\x1d\n" +
 	"\x19CREDIT_ORIGIN_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12CREDIT_ORIGIN_PLAN\x10\x01\x12\x16\n" +

@@ -2320,7 +2320,18 @@ type Entry struct {
 	PausesTopUps *bool `protobuf:"varint,82,opt,name=pauses_top_ups,json=pausesTopUps,proto3,oneof" json:"pauses_top_ups,omitempty"`
 	// The debit of a charge whose hold was not open: the id of that hold. Before cluster version 14, it
 	// is absent, and such a debit has that id as its reference unless the caller gave one.
-	ChargedHold   *string `protobuf:"bytes,83,opt,name=charged_hold,json=chargedHold,proto3,oneof" json:"charged_hold,omitempty"`
+	ChargedHold *string `protobuf:"bytes,83,opt,name=charged_hold,json=chargedHold,proto3,oneof" json:"charged_hold,omitempty"`
+	// What the entry added to the account's debt that is delivered and unpaid, minor units. That is
+	// what charges owe beyond the overdraft, and it is earned when it is paid. It is negative if such
+	// debt was paid, refunded or written off. The account is the debited one of a debit, a capture, a
+	// chargeback or the reversal of a write-off, and otherwise the credited one. Absent: nothing.
+	Unpaid *int64 `protobuf:"varint,85,opt,name=unpaid,proto3,oneof" json:"unpaid,omitempty"`
+	// Present and true if this credit writes off debt, and on the reversals of such a credit. No
+	// money was paid or returned. A reversal by "system" follows a refund or a won dispute.
+	WriteOff *bool `protobuf:"varint,86,opt,name=write_off,json=writeOff,proto3,oneof" json:"write_off,omitempty"`
+	// The part of a write-off or of its reversal that the books had as receivable, minor units.
+	// Absent: nothing.
+	BadDebt       *int64 `protobuf:"varint,87,opt,name=bad_debt,json=badDebt,proto3,oneof" json:"bad_debt,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2752,6 +2763,27 @@ func (x *Entry) GetChargedHold() string {
 		return *x.ChargedHold
 	}
 	return ""
+}
+
+func (x *Entry) GetUnpaid() int64 {
+	if x != nil && x.Unpaid != nil {
+		return *x.Unpaid
+	}
+	return 0
+}
+
+func (x *Entry) GetWriteOff() bool {
+	if x != nil && x.WriteOff != nil {
+		return *x.WriteOff
+	}
+	return false
+}
+
+func (x *Entry) GetBadDebt() int64 {
+	if x != nil && x.BadDebt != nil {
+		return *x.BadDebt
+	}
+	return 0
 }
 
 // LabelKeys says which labels an operation has changed. Read the account for their values.
@@ -6339,7 +6371,7 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\fTotalBalance\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12\x14\n" +
 	"\x05scale\x18\x02 \x01(\rR\x05scale\x12\x16\n" +
-	"\x06posted\x18\x03 \x01(\x03R\x06posted\"\xcf\x13\n" +
+	"\x06posted\x18\x03 \x01(\x03R\x06posted\"\xd4\x14\n" +
 	"\x05Entry\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x19\n" +
 	"\blog_time\x18\x02 \x01(\x03R\alogTime\x12)\n" +
@@ -6406,7 +6438,10 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\theld_back\x18Q \x01(\v2\x19.ballast.v1.TopUpHeldBackR\bheldBack\x12)\n" +
 	"\x0epauses_top_ups\x18R \x01(\bH\n" +
 	"R\fpausesTopUps\x88\x01\x01\x12&\n" +
-	"\fcharged_hold\x18S \x01(\tH\vR\vchargedHold\x88\x01\x01B\v\n" +
+	"\fcharged_hold\x18S \x01(\tH\vR\vchargedHold\x88\x01\x01\x12\x1b\n" +
+	"\x06unpaid\x18U \x01(\x03H\fR\x06unpaid\x88\x01\x01\x12 \n" +
+	"\twrite_off\x18V \x01(\bH\rR\bwriteOff\x88\x01\x01\x12\x1e\n" +
+	"\bbad_debt\x18W \x01(\x03H\x0eR\abadDebt\x88\x01\x01B\v\n" +
 	"\t_disputedB\x12\n" +
 	"\x10_reverses_payoutB\x13\n" +
 	"\x11_debit_restrictedB\x14\n" +
@@ -6419,7 +6454,11 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\n" +
 	"_unchargedB\x11\n" +
 	"\x0f_pauses_top_upsB\x0f\n" +
-	"\r_charged_hold\"7\n" +
+	"\r_charged_holdB\t\n" +
+	"\a_unpaidB\f\n" +
+	"\n" +
+	"_write_offB\v\n" +
+	"\t_bad_debt\"7\n" +
 	"\tLabelKeys\x12\x10\n" +
 	"\x03set\x18\x01 \x03(\tR\x03set\x12\x18\n" +
 	"\aremoved\x18\x02 \x03(\tR\aremoved\"\xa4\x01\n" +

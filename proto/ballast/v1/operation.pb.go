@@ -208,7 +208,8 @@ const (
 	ResultCode_RESULT_CODE_UNKNOWN_CAP ResultCode = 54
 	// The account would have more than 8 caps in all its lists.
 	ResultCode_RESULT_CODE_TOO_MANY_CAPS ResultCode = 55
-	// A person in the console would give more goodwill and refunds today than the ledger allows.
+	// A person in the console would give more goodwill, refunds and write-offs today than the ledger
+	// allows.
 	ResultCode_RESULT_CODE_DAILY_LIMIT_EXCEEDED ResultCode = 56
 	// A charger named a hold that a writer has made with `no_grants`, for a transfer or a payout.
 	ResultCode_RESULT_CODE_HOLD_RESERVED ResultCode = 57
@@ -246,6 +247,8 @@ const (
 	ResultCode_RESULT_CODE_ALLOWANCE_EXISTS ResultCode = 71
 	// The top-up policy to resume is not paused, and its card has had a final decline.
 	ResultCode_RESULT_CODE_FINAL_DECLINE ResultCode = 72
+	// A write-off is more than the account owes, or the account owes nothing. `available` is its debt.
+	ResultCode_RESULT_CODE_EXCEEDS_DEBT ResultCode = 73
 )
 
 // Enum value maps for ResultCode.
@@ -324,6 +327,7 @@ var (
 		70: "RESULT_CODE_TOP_UP_TOO_SMALL",
 		71: "RESULT_CODE_ALLOWANCE_EXISTS",
 		72: "RESULT_CODE_FINAL_DECLINE",
+		73: "RESULT_CODE_EXCEEDS_DEBT",
 	}
 	ResultCode_value = map[string]int32{
 		"RESULT_CODE_UNSPECIFIED":          0,
@@ -399,6 +403,7 @@ var (
 		"RESULT_CODE_TOP_UP_TOO_SMALL":     70,
 		"RESULT_CODE_ALLOWANCE_EXISTS":     71,
 		"RESULT_CODE_FINAL_DECLINE":        72,
+		"RESULT_CODE_EXCEEDS_DEBT":         73,
 	}
 )
 
@@ -527,6 +532,7 @@ type Operation struct {
 	//	*Operation_SetLabels
 	//	*Operation_Charge
 	//	*Operation_SetLedgerLimits
+	//	*Operation_WriteOff
 	Kind          isOperation_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -939,6 +945,15 @@ func (x *Operation) GetSetLedgerLimits() *SetLedgerLimits {
 	return nil
 }
 
+func (x *Operation) GetWriteOff() *WriteOff {
+	if x != nil {
+		if x, ok := x.Kind.(*Operation_WriteOff); ok {
+			return x.WriteOff
+		}
+	}
+	return nil
+}
+
 type isOperation_Kind interface {
 	isOperation_Kind()
 }
@@ -1098,6 +1113,11 @@ type Operation_SetLedgerLimits struct {
 	SetLedgerLimits *SetLedgerLimits `protobuf:"bytes,60,opt,name=set_ledger_limits,json=setLedgerLimits,proto3,oneof"`
 }
 
+type Operation_WriteOff struct {
+	// Writes off what a customer owes.
+	WriteOff *WriteOff `protobuf:"bytes,61,opt,name=write_off,json=writeOff,proto3,oneof"`
+}
+
 func (*Operation_Credit) isOperation_Kind() {}
 
 func (*Operation_Debit) isOperation_Kind() {}
@@ -1159,6 +1179,8 @@ func (*Operation_SetLabels) isOperation_Kind() {}
 func (*Operation_Charge) isOperation_Kind() {}
 
 func (*Operation_SetLedgerLimits) isOperation_Kind() {}
+
+func (*Operation_WriteOff) isOperation_Kind() {}
 
 // Credit raises the posted balance of an account.
 type Credit struct {
@@ -2363,9 +2385,9 @@ func (x *BoundedChange) GetPartial() bool {
 // Reverse moves back what an entry moved: once, or with `in_parts` in several steps. As with any
 // movement, floor, ceiling and caps apply, as do the rules for frozen and closed accounts. Money
 // goes back to the grants that paid, the one drawn last first. Credits, debits, transfers, up-to
-// transfers, captures and payouts can be reversed, and a chargeback as a whole; reversals and
-// grants cannot. The entry must already be acknowledged, so an operation cannot reverse another one
-// in the same request.
+// transfers, captures, payouts and write-offs can be reversed, and a chargeback as a whole;
+// reversals and grants cannot. The entry must already be acknowledged, so an operation cannot
+// reverse another one in the same request.
 type Reverse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Sequence number of the entry, from 1.
@@ -4211,6 +4233,73 @@ func (x *Payout) GetAll() bool {
 	return false
 }
 
+// WriteOff gives up debt: a plain balance below 0. It is no sale, no gift and no negative revenue.
+// Freezes do not apply. Its entry is a credit with `write_off`. If an earlier charge is refunded or
+// an earlier dispute is won, that money cancels the write-off first. If the customer pays after
+// all, reverse the entry. Result.amount says how much was written off.
+type WriteOff struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The account that owes.
+	Account string `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
+	// Minor units, from 1 up to the debt. Set either this or `all`.
+	Amount int64 `protobuf:"varint,2,opt,name=amount,proto3" json:"amount,omitempty"`
+	// Write off the whole debt. It is refused if there is none.
+	All           bool `protobuf:"varint,3,opt,name=all,proto3" json:"all,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WriteOff) Reset() {
+	*x = WriteOff{}
+	mi := &file_ballast_v1_operation_proto_msgTypes[35]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WriteOff) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WriteOff) ProtoMessage() {}
+
+func (x *WriteOff) ProtoReflect() protoreflect.Message {
+	mi := &file_ballast_v1_operation_proto_msgTypes[35]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WriteOff.ProtoReflect.Descriptor instead.
+func (*WriteOff) Descriptor() ([]byte, []int) {
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{35}
+}
+
+func (x *WriteOff) GetAccount() string {
+	if x != nil {
+		return x.Account
+	}
+	return ""
+}
+
+func (x *WriteOff) GetAmount() int64 {
+	if x != nil {
+		return x.Amount
+	}
+	return 0
+}
+
+func (x *WriteOff) GetAll() bool {
+	if x != nil {
+		return x.All
+	}
+	return false
+}
+
 // Chargeback takes back the credit that a disputed payment bought. It takes that share of the
 // credit: first what is left or was carried over, then what has expired, then what is held or
 // spent. That last part becomes debt, whatever floors, debt limits and freezes say. It pauses the
@@ -4240,7 +4329,7 @@ type Chargeback struct {
 
 func (x *Chargeback) Reset() {
 	*x = Chargeback{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[35]
+	mi := &file_ballast_v1_operation_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4252,7 +4341,7 @@ func (x *Chargeback) String() string {
 func (*Chargeback) ProtoMessage() {}
 
 func (x *Chargeback) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[35]
+	mi := &file_ballast_v1_operation_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4265,7 +4354,7 @@ func (x *Chargeback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Chargeback.ProtoReflect.Descriptor instead.
 func (*Chargeback) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{35}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Chargeback) GetOf() isChargeback_Of {
@@ -4416,7 +4505,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[36]
+	mi := &file_ballast_v1_operation_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4428,7 +4517,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[36]
+	mi := &file_ballast_v1_operation_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4441,7 +4530,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{36}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Result) GetCode() ResultCode {
@@ -4618,14 +4707,17 @@ type Effect struct {
 	// Sentences for people, about terms that were accepted but look like a mistake.
 	Warnings []string `protobuf:"bytes,11,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// After a change of a top-up policy: every obstacle that remains, as in a read of the policy.
-	Obstacles     []string `protobuf:"bytes,12,rep,name=obstacles,proto3" json:"obstacles,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Obstacles []string `protobuf:"bytes,12,rep,name=obstacles,proto3" json:"obstacles,omitempty"`
+	// After a refund or a won dispute: the part that has cancelled a write-off, minor units. The
+	// customer had not paid that part, so she does not get it. Absent: none.
+	WriteOffCancelled *int64 `protobuf:"varint,13,opt,name=write_off_cancelled,json=writeOffCancelled,proto3,oneof" json:"write_off_cancelled,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Effect) Reset() {
 	*x = Effect{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[37]
+	mi := &file_ballast_v1_operation_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4637,7 +4729,7 @@ func (x *Effect) String() string {
 func (*Effect) ProtoMessage() {}
 
 func (x *Effect) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[37]
+	mi := &file_ballast_v1_operation_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4650,7 +4742,7 @@ func (x *Effect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Effect.ProtoReflect.Descriptor instead.
 func (*Effect) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{37}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Effect) GetChanges() []*CreditChange {
@@ -4737,6 +4829,13 @@ func (x *Effect) GetObstacles() []string {
 	return nil
 }
 
+func (x *Effect) GetWriteOffCancelled() int64 {
+	if x != nil && x.WriteOffCancelled != nil {
+		return *x.WriteOffCancelled
+	}
+	return 0
+}
+
 // CreditChange is credit that an account got or lost, and the money for the caller to move.
 type CreditChange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -4762,7 +4861,7 @@ type CreditChange struct {
 
 func (x *CreditChange) Reset() {
 	*x = CreditChange{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[38]
+	mi := &file_ballast_v1_operation_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4774,7 +4873,7 @@ func (x *CreditChange) String() string {
 func (*CreditChange) ProtoMessage() {}
 
 func (x *CreditChange) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[38]
+	mi := &file_ballast_v1_operation_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4787,7 +4886,7 @@ func (x *CreditChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreditChange.ProtoReflect.Descriptor instead.
 func (*CreditChange) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{38}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *CreditChange) GetGranted() int64 {
@@ -4861,7 +4960,7 @@ type RefusingCap struct {
 
 func (x *RefusingCap) Reset() {
 	*x = RefusingCap{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[39]
+	mi := &file_ballast_v1_operation_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4873,7 +4972,7 @@ func (x *RefusingCap) String() string {
 func (*RefusingCap) ProtoMessage() {}
 
 func (x *RefusingCap) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[39]
+	mi := &file_ballast_v1_operation_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4886,7 +4985,7 @@ func (x *RefusingCap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusingCap.ProtoReflect.Descriptor instead.
 func (*RefusingCap) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{39}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RefusingCap) GetLimit() int64 {
@@ -4936,7 +5035,7 @@ var File_ballast_v1_operation_proto protoreflect.FileDescriptor
 const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\n" +
 	"\x1aballast/v1/operation.proto\x12\n" +
-	"ballast.v1\"\xed\x11\n" +
+	"ballast.v1\"\xa2\x12\n" +
 	"\tOperation\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x1b\n" +
@@ -4993,7 +5092,8 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\n" +
 	"set_labels\x18: \x01(\v2\x15.ballast.v1.SetLabelsH\x00R\tsetLabels\x12,\n" +
 	"\x06charge\x18; \x01(\v2\x12.ballast.v1.ChargeH\x00R\x06charge\x12I\n" +
-	"\x11set_ledger_limits\x18< \x01(\v2\x1b.ballast.v1.SetLedgerLimitsH\x00R\x0fsetLedgerLimits\x1a;\n" +
+	"\x11set_ledger_limits\x18< \x01(\v2\x1b.ballast.v1.SetLedgerLimitsH\x00R\x0fsetLedgerLimits\x123\n" +
+	"\twrite_off\x18= \x01(\v2\x14.ballast.v1.WriteOffH\x00R\bwriteOff\x1a;\n" +
 	"\rIfLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x06\n" +
@@ -5281,6 +5381,10 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\x06Payout\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\x03R\x06amount\x12\x10\n" +
+	"\x03all\x18\x03 \x01(\bR\x03all\"N\n" +
+	"\bWriteOff\x12\x18\n" +
+	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
+	"\x06amount\x18\x02 \x01(\x03R\x06amount\x12\x10\n" +
 	"\x03all\x18\x03 \x01(\bR\x03all\"\xa9\x01\n" +
 	"\n" +
 	"Chargeback\x12\x1a\n" +
@@ -5320,7 +5424,7 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\x12_next_allowance_atB\f\n" +
 	"\n" +
 	"_unchargedB\x0e\n" +
-	"\f_top_up_open\"\xf7\x03\n" +
+	"\f_top_up_open\"\xc4\x04\n" +
 	"\x06Effect\x122\n" +
 	"\achanges\x18\x01 \x03(\v2\x18.ballast.v1.CreditChangeR\achanges\x12\x1c\n" +
 	"\tunchanged\x18\x02 \x01(\bR\tunchanged\x12\x17\n" +
@@ -5336,7 +5440,8 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\theld_back\x18\n" +
 	" \x01(\tH\x06R\bheldBack\x88\x01\x01\x12\x1a\n" +
 	"\bwarnings\x18\v \x03(\tR\bwarnings\x12\x1c\n" +
-	"\tobstacles\x18\f \x03(\tR\tobstaclesB\a\n" +
+	"\tobstacles\x18\f \x03(\tR\tobstacles\x123\n" +
+	"\x13write_off_cancelled\x18\r \x01(\x03H\aR\x11writeOffCancelled\x88\x01\x01B\a\n" +
 	"\x05_roomB\r\n" +
 	"\v_owed_againB\x10\n" +
 	"\x0e_next_grant_atB\n" +
@@ -5345,7 +5450,8 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\a_pausedB\x0e\n" +
 	"\f_rests_untilB\f\n" +
 	"\n" +
-	"_held_back\"\xc7\x02\n" +
+	"_held_backB\x16\n" +
+	"\x14_write_off_cancelled\"\xc7\x02\n" +
 	"\fCreditChange\x12\x1d\n" +
 	"\agranted\x18\x01 \x01(\x03H\x00R\agranted\x88\x01\x01\x12\x1d\n" +
 	"\arevoked\x18\x02 \x01(\x03H\x01R\arevoked\x88\x01\x01\x12\x1b\n" +
@@ -5378,7 +5484,7 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\x1aTOP_UP_OUTCOME_UNSPECIFIED\x10\x00\x12\x1c\n" +
 	"\x18TOP_UP_OUTCOME_SUCCEEDED\x10\x01\x12\x1b\n" +
 	"\x17TOP_UP_OUTCOME_DECLINED\x10\x02\x12\x1a\n" +
-	"\x16TOP_UP_OUTCOME_UNKNOWN\x10\x03*\xf3\x11\n" +
+	"\x16TOP_UP_OUTCOME_UNKNOWN\x10\x03*\x91\x12\n" +
 	"\n" +
 	"ResultCode\x12\x1b\n" +
 	"\x17RESULT_CODE_UNSPECIFIED\x10\x00\x12\x17\n" +
@@ -5454,7 +5560,8 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\x19RESULT_CODE_PART_OF_GROUP\x10E\x12 \n" +
 	"\x1cRESULT_CODE_TOP_UP_TOO_SMALL\x10F\x12 \n" +
 	"\x1cRESULT_CODE_ALLOWANCE_EXISTS\x10G\x12\x1d\n" +
-	"\x19RESULT_CODE_FINAL_DECLINE\x10HB9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
+	"\x19RESULT_CODE_FINAL_DECLINE\x10H\x12\x1c\n" +
+	"\x18RESULT_CODE_EXCEEDS_DEBT\x10IB9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
 
 var (
 	file_ballast_v1_operation_proto_rawDescOnce sync.Once
@@ -5469,7 +5576,7 @@ func file_ballast_v1_operation_proto_rawDescGZIP() []byte {
 }
 
 var file_ballast_v1_operation_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_ballast_v1_operation_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
+var file_ballast_v1_operation_proto_msgTypes = make([]protoimpl.MessageInfo, 44)
 var file_ballast_v1_operation_proto_goTypes = []any{
 	(TopUpOutcome)(0),       // 0: ballast.v1.TopUpOutcome
 	(ResultCode)(0),         // 1: ballast.v1.ResultCode
@@ -5508,17 +5615,18 @@ var file_ballast_v1_operation_proto_goTypes = []any{
 	(*RevokeGrant)(nil),     // 34: ballast.v1.RevokeGrant
 	(*SetAllowance)(nil),    // 35: ballast.v1.SetAllowance
 	(*Payout)(nil),          // 36: ballast.v1.Payout
-	(*Chargeback)(nil),      // 37: ballast.v1.Chargeback
-	(*Result)(nil),          // 38: ballast.v1.Result
-	(*Effect)(nil),          // 39: ballast.v1.Effect
-	(*CreditChange)(nil),    // 40: ballast.v1.CreditChange
-	(*RefusingCap)(nil),     // 41: ballast.v1.RefusingCap
-	nil,                     // 42: ballast.v1.Operation.IfLabelsEntry
-	nil,                     // 43: ballast.v1.CreateAccount.LabelsEntry
-	nil,                     // 44: ballast.v1.SetLabels.LabelsEntry
+	(*WriteOff)(nil),        // 37: ballast.v1.WriteOff
+	(*Chargeback)(nil),      // 38: ballast.v1.Chargeback
+	(*Result)(nil),          // 39: ballast.v1.Result
+	(*Effect)(nil),          // 40: ballast.v1.Effect
+	(*CreditChange)(nil),    // 41: ballast.v1.CreditChange
+	(*RefusingCap)(nil),     // 42: ballast.v1.RefusingCap
+	nil,                     // 43: ballast.v1.Operation.IfLabelsEntry
+	nil,                     // 44: ballast.v1.CreateAccount.LabelsEntry
+	nil,                     // 45: ballast.v1.SetLabels.LabelsEntry
 }
 var file_ballast_v1_operation_proto_depIdxs = []int32{
-	42, // 0: ballast.v1.Operation.if_labels:type_name -> ballast.v1.Operation.IfLabelsEntry
+	43, // 0: ballast.v1.Operation.if_labels:type_name -> ballast.v1.Operation.IfLabelsEntry
 	3,  // 1: ballast.v1.Operation.credit:type_name -> ballast.v1.Credit
 	4,  // 2: ballast.v1.Operation.debit:type_name -> ballast.v1.Debit
 	5,  // 3: ballast.v1.Operation.transfer:type_name -> ballast.v1.Transfer
@@ -5544,29 +5652,30 @@ var file_ballast_v1_operation_proto_depIdxs = []int32{
 	34, // 23: ballast.v1.Operation.revoke_grant:type_name -> ballast.v1.RevokeGrant
 	35, // 24: ballast.v1.Operation.set_allowance:type_name -> ballast.v1.SetAllowance
 	36, // 25: ballast.v1.Operation.payout:type_name -> ballast.v1.Payout
-	37, // 26: ballast.v1.Operation.chargeback:type_name -> ballast.v1.Chargeback
+	38, // 26: ballast.v1.Operation.chargeback:type_name -> ballast.v1.Chargeback
 	14, // 27: ballast.v1.Operation.add_extra:type_name -> ballast.v1.AddExtra
 	20, // 28: ballast.v1.Operation.refund:type_name -> ballast.v1.Refund
 	9,  // 29: ballast.v1.Operation.set_labels:type_name -> ballast.v1.SetLabels
 	23, // 30: ballast.v1.Operation.charge:type_name -> ballast.v1.Charge
 	7,  // 31: ballast.v1.Operation.set_ledger_limits:type_name -> ballast.v1.SetLedgerLimits
-	43, // 32: ballast.v1.CreateAccount.labels:type_name -> ballast.v1.CreateAccount.LabelsEntry
-	44, // 33: ballast.v1.SetLabels.labels:type_name -> ballast.v1.SetLabels.LabelsEntry
-	15, // 34: ballast.v1.SetVelocity.caps:type_name -> ballast.v1.VelocityCap
-	31, // 35: ballast.v1.SetVelocity.calendar_caps:type_name -> ballast.v1.CalendarCap
-	28, // 36: ballast.v1.SetTopUpPolicy.count_cap:type_name -> ballast.v1.TopUpCount
-	15, // 37: ballast.v1.SetTopUpPolicy.sum_cap:type_name -> ballast.v1.VelocityCap
-	27, // 38: ballast.v1.SetTopUpPolicy.as_read:type_name -> ballast.v1.TopUpOffer
-	0,  // 39: ballast.v1.SettleTopUp.outcome:type_name -> ballast.v1.TopUpOutcome
-	1,  // 40: ballast.v1.Result.code:type_name -> ballast.v1.ResultCode
-	41, // 41: ballast.v1.Result.cap:type_name -> ballast.v1.RefusingCap
-	39, // 42: ballast.v1.Result.effect:type_name -> ballast.v1.Effect
-	40, // 43: ballast.v1.Effect.changes:type_name -> ballast.v1.CreditChange
-	44, // [44:44] is the sub-list for method output_type
-	44, // [44:44] is the sub-list for method input_type
-	44, // [44:44] is the sub-list for extension type_name
-	44, // [44:44] is the sub-list for extension extendee
-	0,  // [0:44] is the sub-list for field type_name
+	37, // 32: ballast.v1.Operation.write_off:type_name -> ballast.v1.WriteOff
+	44, // 33: ballast.v1.CreateAccount.labels:type_name -> ballast.v1.CreateAccount.LabelsEntry
+	45, // 34: ballast.v1.SetLabels.labels:type_name -> ballast.v1.SetLabels.LabelsEntry
+	15, // 35: ballast.v1.SetVelocity.caps:type_name -> ballast.v1.VelocityCap
+	31, // 36: ballast.v1.SetVelocity.calendar_caps:type_name -> ballast.v1.CalendarCap
+	28, // 37: ballast.v1.SetTopUpPolicy.count_cap:type_name -> ballast.v1.TopUpCount
+	15, // 38: ballast.v1.SetTopUpPolicy.sum_cap:type_name -> ballast.v1.VelocityCap
+	27, // 39: ballast.v1.SetTopUpPolicy.as_read:type_name -> ballast.v1.TopUpOffer
+	0,  // 40: ballast.v1.SettleTopUp.outcome:type_name -> ballast.v1.TopUpOutcome
+	1,  // 41: ballast.v1.Result.code:type_name -> ballast.v1.ResultCode
+	42, // 42: ballast.v1.Result.cap:type_name -> ballast.v1.RefusingCap
+	40, // 43: ballast.v1.Result.effect:type_name -> ballast.v1.Effect
+	41, // 44: ballast.v1.Effect.changes:type_name -> ballast.v1.CreditChange
+	45, // [45:45] is the sub-list for method output_type
+	45, // [45:45] is the sub-list for method input_type
+	45, // [45:45] is the sub-list for extension type_name
+	45, // [45:45] is the sub-list for extension extendee
+	0,  // [0:45] is the sub-list for field type_name
 }
 
 func init() { file_ballast_v1_operation_proto_init() }
@@ -5606,6 +5715,7 @@ func file_ballast_v1_operation_proto_init() {
 		(*Operation_SetLabels)(nil),
 		(*Operation_Charge)(nil),
 		(*Operation_SetLedgerLimits)(nil),
+		(*Operation_WriteOff)(nil),
 	}
 	file_ballast_v1_operation_proto_msgTypes[4].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[5].OneofWrappers = []any{}
@@ -5622,21 +5732,21 @@ func file_ballast_v1_operation_proto_init() {
 	file_ballast_v1_operation_proto_msgTypes[30].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[32].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[33].OneofWrappers = []any{}
-	file_ballast_v1_operation_proto_msgTypes[35].OneofWrappers = []any{
+	file_ballast_v1_operation_proto_msgTypes[36].OneofWrappers = []any{
 		(*Chargeback_Payment)(nil),
 		(*Chargeback_Sequence)(nil),
 	}
-	file_ballast_v1_operation_proto_msgTypes[36].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[37].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[38].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[39].OneofWrappers = []any{}
+	file_ballast_v1_operation_proto_msgTypes[40].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ballast_v1_operation_proto_rawDesc), len(file_ballast_v1_operation_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   43,
+			NumMessages:   44,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -312,9 +312,12 @@ type ReferenceRefund struct {
 	// True if this preview's `expired` and `changes` may differ from those of the real call. That
 	// happens only if more than 1,000 entries are left, and hundreds of them are partly refunded or
 	// were paid in another way than the entry before. `charges` and `amount` are always exact.
-	Estimated     bool `protobuf:"varint,21,opt,name=estimated,proto3" json:"estimated,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Estimated bool `protobuf:"varint,21,opt,name=estimated,proto3" json:"estimated,omitempty"`
+	// The part of `amount` that has cancelled a write-off, minor units. The customer had not paid
+	// that part, so she does not get it. Absent: none.
+	WriteOffCancelled *int64 `protobuf:"varint,22,opt,name=write_off_cancelled,json=writeOffCancelled,proto3,oneof" json:"write_off_cancelled,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *ReferenceRefund) Reset() {
@@ -494,6 +497,13 @@ func (x *ReferenceRefund) GetEstimated() bool {
 	return false
 }
 
+func (x *ReferenceRefund) GetWriteOffCancelled() int64 {
+	if x != nil && x.WriteOffCancelled != nil {
+		return *x.WriteOffCancelled
+	}
+	return 0
+}
+
 var File_ballast_v1_reference_refund_proto protoreflect.FileDescriptor
 
 const file_ballast_v1_reference_refund_proto_rawDesc = "" +
@@ -513,7 +523,7 @@ const file_ballast_v1_reference_refund_proto_rawDesc = "" +
 	"\x02id\x18\x03 \x01(\tR\x02id\x12)\n" +
 	"\x10refund_reference\x18\x04 \x01(\tR\x0frefundReference\"U\n" +
 	"\x1ePreviewReferenceRefundResponse\x123\n" +
-	"\x06refund\x18\x01 \x01(\v2\x1b.ballast.v1.ReferenceRefundR\x06refund\"\xad\x05\n" +
+	"\x06refund\x18\x01 \x01(\v2\x1b.ballast.v1.ReferenceRefundR\x06refund\"\xfa\x05\n" +
 	"\x0fReferenceRefund\x12\x1c\n" +
 	"\toperation\x18\x01 \x01(\tR\toperation\x12\x18\n" +
 	"\aaccount\x18\x02 \x01(\tR\aaccount\x12\x1c\n" +
@@ -537,8 +547,10 @@ const file_ballast_v1_reference_refund_proto_rawDesc = "" +
 	"\rrefused_entry\x18\x12 \x01(\x04R\frefusedEntry\x12!\n" +
 	"\fleft_charges\x18\x13 \x01(\rR\vleftCharges\x12\x12\n" +
 	"\x04left\x18\x14 \x01(\x03R\x04left\x12\x1c\n" +
-	"\testimated\x18\x15 \x01(\bR\testimatedB\x12\n" +
-	"\x10_oldest_sequenceB9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
+	"\testimated\x18\x15 \x01(\bR\testimated\x123\n" +
+	"\x13write_off_cancelled\x18\x16 \x01(\x03H\x01R\x11writeOffCancelled\x88\x01\x01B\x12\n" +
+	"\x10_oldest_sequenceB\x16\n" +
+	"\x14_write_off_cancelledB9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
 
 var (
 	file_ballast_v1_reference_refund_proto_rawDescOnce sync.Once

@@ -166,8 +166,8 @@ func (x *Period) GetDay() string {
 }
 
 // Sums are the columns of a report. Amounts are in minor units. The closing balance is the opening balance plus
-// `paid_in`, `granted`, `transferred_in` and `refunded`, minus `transferred_out`, `used`, `expired`
-// and `revoked`. Sums by code have no balances.
+// `paid_in`, `granted`, `transferred_in`, `refunded` and `written_off`, minus `transferred_out`,
+// `used`, `expired` and `revoked`. Sums by code have no balances.
 //
 // Answers have the part that is free credit beside them, and the rest is paid credit. If a new free
 // grant pays off a debt, that much of the earlier usage moves from paid to free, under no code.
@@ -212,7 +212,9 @@ type Sums struct {
 	// credit in their grants. Absent: 0, or these are sums by code, child or day.
 	OpeningDebt *int64 `protobuf:"varint,17,opt,name=opening_debt,json=openingDebt,proto3,oneof" json:"opening_debt,omitempty"`
 	// The same at the end of the period. What customers have is `closing` plus this.
-	ClosingDebt   *int64 `protobuf:"varint,18,opt,name=closing_debt,json=closingDebt,proto3,oneof" json:"closing_debt,omitempty"`
+	ClosingDebt *int64 `protobuf:"varint,18,opt,name=closing_debt,json=closingDebt,proto3,oneof" json:"closing_debt,omitempty"`
+	// Debt that was written off, less reversals. It can be below 0. Absent: 0.
+	WrittenOff    *int64 `protobuf:"varint,19,opt,name=written_off,json=writtenOff,proto3,oneof" json:"written_off,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -369,6 +371,13 @@ func (x *Sums) GetOpeningDebt() int64 {
 func (x *Sums) GetClosingDebt() int64 {
 	if x != nil && x.ClosingDebt != nil {
 		return *x.ClosingDebt
+	}
+	return 0
+}
+
+func (x *Sums) GetWrittenOff() int64 {
+	if x != nil && x.WrittenOff != nil {
+		return *x.WrittenOff
 	}
 	return 0
 }
@@ -1673,7 +1682,7 @@ const file_ballast_v1_report_proto_rawDesc = "" +
 	"\btimezone\x18\x03 \x01(\tR\btimezone\x12%\n" +
 	"\x02by\x18\x04 \x01(\x0e2\x15.ballast.v1.TimeBasisR\x02by\x12\x14\n" +
 	"\x05month\x18\x05 \x01(\tR\x05month\x12\x10\n" +
-	"\x03day\x18\x06 \x01(\tR\x03day\"\xe1\x05\n" +
+	"\x03day\x18\x06 \x01(\tR\x03day\"\x97\x06\n" +
 	"\x04Sums\x12\x18\n" +
 	"\aopening\x18\x01 \x01(\x03R\aopening\x12\x17\n" +
 	"\apaid_in\x18\x02 \x01(\x03R\x06paidIn\x12\x18\n" +
@@ -1693,7 +1702,9 @@ const file_ballast_v1_report_proto_rawDesc = "" +
 	"\x10opening_balances\x18\x0f \x01(\x03H\x04R\x0fopeningBalances\x88\x01\x01\x12!\n" +
 	"\tuncharged\x18\x10 \x01(\x03H\x05R\tuncharged\x88\x01\x01\x12&\n" +
 	"\fopening_debt\x18\x11 \x01(\x03H\x06R\vopeningDebt\x88\x01\x01\x12&\n" +
-	"\fclosing_debt\x18\x12 \x01(\x03H\aR\vclosingDebt\x88\x01\x01B\v\n" +
+	"\fclosing_debt\x18\x12 \x01(\x03H\aR\vclosingDebt\x88\x01\x01\x12$\n" +
+	"\vwritten_off\x18\x13 \x01(\x03H\bR\n" +
+	"writtenOff\x88\x01\x01B\v\n" +
 	"\t_paid_outB\x0f\n" +
 	"\r_charged_backB\x0f\n" +
 	"\r_opening_owedB\x0f\n" +
@@ -1702,7 +1713,8 @@ const file_ballast_v1_report_proto_rawDesc = "" +
 	"\n" +
 	"_unchargedB\x0f\n" +
 	"\r_opening_debtB\x0f\n" +
-	"\r_closing_debt\"\x9b\x02\n" +
+	"\r_closing_debtB\x0e\n" +
+	"\f_written_off\"\x9b\x02\n" +
 	"\vAccountSums\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06parent\x18\x02 \x01(\tR\x06parent\x12\x16\n" +

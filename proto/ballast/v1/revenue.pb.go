@@ -22,8 +22,8 @@ const (
 )
 
 // Revenue is the revenue report for one currency. `closing` is `opening` plus `sold`,
-// `transferred_in`, `added` and the rise of what is receivable, minus `earned`, `breakage`,
-// `returned` and `transferred_out`.
+// `transferred_in`, `added`, `bad_debt` and the rise of what is receivable, minus `earned`,
+// `breakage`, `returned` and `transferred_out`.
 type Revenue struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// A code of ISO 4217, or else the ledger's asset.
@@ -36,7 +36,8 @@ type Revenue struct {
 	Opening int64 `protobuf:"varint,4,opt,name=opening,proto3" json:"opening,omitempty"`
 	// What customers paid for credits, top-ups, grants and periods of allowances.
 	Sold int64 `protobuf:"varint,5,opt,name=sold,proto3" json:"sold,omitempty"`
-	// The value of what was used, less refunds. Use on credit counts when it happens.
+	// The value of what was used, less refunds. Use of an overdraft counts when it happens, and use
+	// beyond it when it is paid.
 	Earned int64 `protobuf:"varint,6,opt,name=earned,proto3" json:"earned,omitempty"`
 	// The value of what expired, less what was charged back of that.
 	Breakage int64 `protobuf:"varint,7,opt,name=breakage,proto3" json:"breakage,omitempty"`
@@ -56,7 +57,7 @@ type Revenue struct {
 	Added int64 `protobuf:"varint,14,opt,name=added,proto3" json:"added,omitempty"`
 	// The deferred value at the end of the period.
 	Closing int64 `protobuf:"varint,15,opt,name=closing,proto3" json:"closing,omitempty"`
-	// What customers owed before the period, without debt from chargebacks.
+	// What customers owed before the period, without `opening_disputed` and `opening_unpaid`.
 	OpeningReceivable int64 `protobuf:"varint,16,opt,name=opening_receivable,json=openingReceivable,proto3" json:"opening_receivable,omitempty"`
 	// The same at the end of the period.
 	ClosingReceivable int64 `protobuf:"varint,17,opt,name=closing_receivable,json=closingReceivable,proto3" json:"closing_receivable,omitempty"`
@@ -70,8 +71,17 @@ type Revenue struct {
 	// How much of `transferred_in` were balances from another system, less their corrections and the
 	// debts from there. It can be below 0. Absent: 0.
 	OpeningBalances *int64 `protobuf:"varint,21,opt,name=opening_balances,json=openingBalances,proto3,oneof" json:"opening_balances,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// What was delivered and unpaid before the period: what charges owed beyond the overdraft, at face
+	// value. It is earned only when it is paid, at the value of what pays it. Absent: 0.
+	OpeningUnpaid *int64 `protobuf:"varint,22,opt,name=opening_unpaid,json=openingUnpaid,proto3,oneof" json:"opening_unpaid,omitempty"`
+	// The same at the end of the period.
+	ClosingUnpaid *int64 `protobuf:"varint,23,opt,name=closing_unpaid,json=closingUnpaid,proto3,oneof" json:"closing_unpaid,omitempty"`
+	// All debt that was written off, less reversals, at face value. Absent: 0.
+	WrittenOff *int64 `protobuf:"varint,24,opt,name=written_off,json=writtenOff,proto3,oneof" json:"written_off,omitempty"`
+	// The part of `written_off` that was receivable. It is an expense. Absent: 0.
+	BadDebt       *int64 `protobuf:"varint,25,opt,name=bad_debt,json=badDebt,proto3,oneof" json:"bad_debt,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Revenue) Reset() {
@@ -251,6 +261,34 @@ func (x *Revenue) GetOpeningBalances() int64 {
 	return 0
 }
 
+func (x *Revenue) GetOpeningUnpaid() int64 {
+	if x != nil && x.OpeningUnpaid != nil {
+		return *x.OpeningUnpaid
+	}
+	return 0
+}
+
+func (x *Revenue) GetClosingUnpaid() int64 {
+	if x != nil && x.ClosingUnpaid != nil {
+		return *x.ClosingUnpaid
+	}
+	return 0
+}
+
+func (x *Revenue) GetWrittenOff() int64 {
+	if x != nil && x.WrittenOff != nil {
+		return *x.WrittenOff
+	}
+	return 0
+}
+
+func (x *Revenue) GetBadDebt() int64 {
+	if x != nil && x.BadDebt != nil {
+		return *x.BadDebt
+	}
+	return 0
+}
+
 // ExportRevenueRequest selects a ledger and a period.
 type ExportRevenueRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -422,7 +460,7 @@ var File_ballast_v1_revenue_proto protoreflect.FileDescriptor
 const file_ballast_v1_revenue_proto_rawDesc = "" +
 	"\n" +
 	"\x18ballast/v1/revenue.proto\x12\n" +
-	"ballast.v1\x1a\x16ballast/v1/money.proto\x1a\x17ballast/v1/report.proto\"\xdf\x05\n" +
+	"ballast.v1\x1a\x16ballast/v1/money.proto\x1a\x17ballast/v1/report.proto\"\xc0\a\n" +
 	"\aRevenue\x12\x1a\n" +
 	"\bcurrency\x18\x01 \x01(\tR\bcurrency\x12\x14\n" +
 	"\x05scale\x18\x02 \x01(\rR\x05scale\x12\x14\n" +
@@ -445,9 +483,18 @@ const file_ballast_v1_revenue_proto_rawDesc = "" +
 	"\x10opening_disputed\x18\x12 \x01(\x03R\x0fopeningDisputed\x12)\n" +
 	"\x10closing_disputed\x18\x13 \x01(\x03R\x0fclosingDisputed\x12*\n" +
 	"\x0eclosing_ending\x18\x14 \x01(\x03H\x00R\rclosingEnding\x88\x01\x01\x12.\n" +
-	"\x10opening_balances\x18\x15 \x01(\x03H\x01R\x0fopeningBalances\x88\x01\x01B\x11\n" +
+	"\x10opening_balances\x18\x15 \x01(\x03H\x01R\x0fopeningBalances\x88\x01\x01\x12*\n" +
+	"\x0eopening_unpaid\x18\x16 \x01(\x03H\x02R\ropeningUnpaid\x88\x01\x01\x12*\n" +
+	"\x0eclosing_unpaid\x18\x17 \x01(\x03H\x03R\rclosingUnpaid\x88\x01\x01\x12$\n" +
+	"\vwritten_off\x18\x18 \x01(\x03H\x04R\n" +
+	"writtenOff\x88\x01\x01\x12\x1e\n" +
+	"\bbad_debt\x18\x19 \x01(\x03H\x05R\abadDebt\x88\x01\x01B\x11\n" +
 	"\x0f_closing_endingB\x13\n" +
-	"\x11_opening_balances\"\xeb\x01\n" +
+	"\x11_opening_balancesB\x11\n" +
+	"\x0f_opening_unpaidB\x11\n" +
+	"\x0f_closing_unpaidB\x0e\n" +
+	"\f_written_offB\v\n" +
+	"\t_bad_debt\"\xeb\x01\n" +
 	"\x14ExportRevenueRequest\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12*\n" +
 	"\x06period\x18\x02 \x01(\v2\x12.ballast.v1.PeriodR\x06period\x12\x1a\n" +

@@ -3,9 +3,9 @@
 //
 // It covers what the load asks for: one ledger, amounts far from the limits of int64, one rolling
 // cap whose window outlasts a run, caps by the day in UTC (caps.go), allowances of a fixed length,
-// top-ups of a fixed amount, and chargebacks of the grants that payments.go describes. It does not
-// decide when a top-up is opened or cancelled, or when a low balance or a cap's alert or refusal is
-// reported. It learns these from their entries: see Books.Follow.
+// top-ups of a fixed amount, chargebacks of the grants that payments.go describes, and write-offs of
+// their debt. It does not decide when a top-up is opened or cancelled, or when a low balance or a
+// cap's alert or refusal is reported. It learns these from their entries: see Books.Follow.
 package model
 
 import (
@@ -27,6 +27,7 @@ type Books struct {
 	grants   []grant   // oldest first
 	debts    []debt    // oldest first
 	disputes []dispute // oldest first
+	claims   []claim   // oldest first
 	bills    []bill
 	holds    map[string]hold
 	topUps   map[string]topUp
@@ -90,7 +91,7 @@ func (b *Books) clone() *Books {
 	c.ledgers, c.holds, c.topUps, c.refunded = maps.Clone(b.ledgers), maps.Clone(b.holds), maps.Clone(b.topUps), maps.Clone(b.refunded)
 	c.grants, c.accounts, c.Postings = slices.Clone(b.grants), map[string]*account{}, Postings{}
 	c.debts, c.disputes = slices.Clone(b.debts), slices.Clone(b.disputes)
-	c.bills = slices.Clone(b.bills)
+	c.bills, c.claims = slices.Clone(b.bills), slices.Clone(b.claims)
 	for id, a := range b.accounts {
 		c.accounts[id] = new(*a)
 	}
@@ -178,6 +179,8 @@ func (b *Books) decide(op *ballastv1.Operation, sequence uint64) Answer {
 		return b.setAllowance(k.SetAllowance)
 	case *ballastv1.Operation_Payout:
 		return b.payout(k.Payout, sequence)
+	case *ballastv1.Operation_WriteOff:
+		return b.writeOff(k.WriteOff)
 	case *ballastv1.Operation_Chargeback:
 		return b.chargeBack(k.Chargeback, sequence)
 	case *ballastv1.Operation_SetTopUpPolicy:

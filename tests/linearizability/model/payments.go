@@ -78,9 +78,11 @@ func (b *Books) undoChargeback(d *dispute) Answer {
 	}
 	g := &b.grants[d.grant]
 	m := movement{kind: ballastv1.EntryKind_ENTRY_KIND_REVERSAL, to: g.account, amount: d.moved}
+	credit := b.unclaimedCredit(g.account)
 	answer := b.post(m, 0)
 	g.left, d.reversed = g.left+d.left, true
-	b.Postings.add(m.kind, "", m.to, posting{inGrants: d.left + b.refundDebt(d.serial, d.debt)})
+	b.Postings.add(m.kind, "", m.to, posting{inGrants: d.left + b.refundDisputed(g.account, d.serial, d.debt)})
+	b.oweWrittenOff(g.account, d.serial, b.unclaimedCredit(g.account)-credit)
 	for b.collect() {
 	}
 	return answer
@@ -94,7 +96,7 @@ func (b *Books) collect() bool {
 		if n := min(d.debt, b.grants[d.grant].left); n > 0 && !d.reversed {
 			b.grants[d.grant].left -= n
 			d.left, d.debt = d.left+n, d.debt-n
-			b.refundDebt(d.serial, n)
+			b.refundDisputed(b.grants[d.grant].account, d.serial, n)
 			return true
 		}
 	}

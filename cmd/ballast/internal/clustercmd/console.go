@@ -76,7 +76,7 @@ func NewConsoleCommand(a *cli.App) *cobra.Command {
 		Short: "Print a link to the console for your browser",
 		Long: "Print a link that opens the console in a browser: customers, books and members. The link works once, " +
 			"within 10 minutes, and signs the browser in for 8 hours.\n\nA reader can only look. A writer can also refund, release a hold, " +
-			"give goodwill credit and suspend or freeze an account. Each action is recorded with the user's name and a reason.",
+			"give goodwill credit, write off debt, and suspend or freeze an account. Each action is recorded with the user's name and a reason.",
 		Example: "  ballast console\n  ballast console --role writer --user anna",
 		Args:    cli.Args(),
 	}

@@ -19,9 +19,9 @@ func NewDailyLimitCommand(a *cli.App) *cobra.Command {
 	var wanted string
 	cmd := &cobra.Command{
 		Use:   "staff-limit LEDGER",
-		Short: "Show or set the daily limit for goodwill and refunds",
+		Short: "Show or set the daily limit for goodwill, refunds and write-offs",
 		Long: "Show or set the most that each person in the console may give in this ledger on one day in UTC. " +
-			"Goodwill credit and refunds count together, over all of the person's sessions.",
+			"Goodwill credit, refunds and write-offs count together, over all of the person's sessions.",
 		Example: "  ballast ledger staff-limit usd --daily 500.00\n  ballast ledger staff-limit usd --daily none",
 		Args:    cli.Args("LEDGER"),
 	}

@@ -85,6 +85,7 @@ __all__ = [
     "transfer_up_to",
     "void_hold",
     "watch",
+    "write_off",
 ]
 
 
@@ -144,6 +145,7 @@ refund_reference = default.refund_reference
 preview_reference_refund = default.preview_reference_refund
 reverse = default.reverse
 payout = default.payout
+write_off = default.write_off
 chargeback = default.chargeback
 submit_group = default.submit_group
 preview = default.preview

@@ -65,6 +65,7 @@ REFUND_REFERENCE = Route("refund_reference", "POST", "/v1/accounts/{account}/ref
 PREVIEW_REFERENCE_REFUND = Route("preview_reference_refund", "POST", "/v1/accounts/{account}/reference-refund/preview", types.ReferenceRefund)
 REVERSE = Route("reverse", "POST", "/v1/reversals", types.AppliedChange, has_id=True, batched=True)
 PAYOUT = Route("payout", "POST", "/v1/payouts", types.AppliedAmount, has_id=True, batched=True)
+WRITE_OFF = Route("write_off", "POST", "/v1/write-offs", types.AppliedChange, has_id=True, batched=True)
 CHARGEBACK = Route("chargeback", "POST", "/v1/chargebacks", types.AppliedSetting, has_id=True, batched=True)
 SUBMIT_GROUP = Route("submit_group", "POST", "/v1/groups", types.AppliedGroup, has_id=True, batched=True)
 PREVIEW = Route("preview", "POST", "/v1/preview", types.Preview, previews=True)
@@ -293,6 +294,10 @@ class Methods(Caller):
     def payout(self, account: str, **options: Unpack[params.PayoutOptions]) -> types.AppliedAmount:
         """Returns cash to a customer. It takes no grant, no held money and no overdraft."""
         return self._call(PAYOUT, {"account": account, **options})
+
+    def write_off(self, account: str, **options: Unpack[params.WriteOffOptions]) -> types.AppliedChange:
+        """Writes off what a customer owes. It is no sale and no gift."""
+        return self._call(WRITE_OFF, {"account": account, **options})
 
     def chargeback(self, **options: Unpack[params.ChargebackOptions]) -> types.AppliedSetting:
         """Takes back the credit that a disputed payment bought."""
@@ -587,6 +592,10 @@ class AsyncMethods(AsyncCaller):
     async def payout(self, account: str, **options: Unpack[params.PayoutOptions]) -> types.AppliedAmount:
         """Returns cash to a customer. It takes no grant, no held money and no overdraft."""
         return await self._call(PAYOUT, {"account": account, **options})
+
+    async def write_off(self, account: str, **options: Unpack[params.WriteOffOptions]) -> types.AppliedChange:
+        """Writes off what a customer owes. It is no sale and no gift."""
+        return await self._call(WRITE_OFF, {"account": account, **options})
 
     async def chargeback(self, **options: Unpack[params.ChargebackOptions]) -> types.AppliedSetting:
         """Takes back the credit that a disputed payment bought."""

@@ -22,6 +22,7 @@ __all__ = [
     "DailyLimitExceededError",
     "DropsTermsError",
     "EntryExpiredError",
+    "ExceedsDebtError",
     "ExceedsEntryError",
     "ExceedsGrantError",
     "ExceedsHoldError",
@@ -358,3 +359,7 @@ class AllowanceExistsError(RefusedError):
 
 class FinalDeclineError(RefusedError):
     code = "final_decline"
+
+
+class ExceedsDebtError(RefusedError):
+    code = "exceeds_debt"

@@ -1394,6 +1394,39 @@ class PayoutOptions(TypedDict, total=False):
     """If this id was refused before, make another attempt."""
 
 
+class WriteOffOptions(TypedDict, total=False):
+    """The options of write_off."""
+
+    amount: Amount
+    """An amount, from 1 up to the debt. Set either this or `all`. A decimal of the ledger, such as "5.00"."""
+    all: bool
+    """Write off the whole debt. It is refused if there is none."""
+    reference: str
+    """The caller's own reference, up to 255 bytes of UTF-8 without control characters."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+    optimistic: bool
+    """The caller uses optimistic locking: it reads the account again after VERSION_MISMATCH, and keeps this id for all
+    tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
+    VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it."""
+    id: str
+    """Names the change, which takes effect once. Default: a new UUIDv7."""
+    retry_refused: bool
+    """If this id was refused before, make another attempt."""
+
+
 class ChargebackOptions(TypedDict, total=False):
     """The options of chargeback."""
 
@@ -2685,6 +2718,37 @@ class OperationSetLedgerLimits(TypedDict, total=False):
     count. This field is not content, so a retry may differ in it. A charger may not set it."""
 
 
+class OperationWriteOff(TypedDict, total=False):
+    """Writes off what a customer owes."""
+
+    account: str
+    """The account that owes."""
+    amount: Amount
+    """An amount, from 1 up to the debt. Set either this or `all`. A decimal of the ledger, such as "5.00"."""
+    all: bool
+    """Write off the whole debt. It is refused if there is none."""
+    reference: str
+    """The caller's own reference, up to 255 bytes of UTF-8 without control characters."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+    optimistic: bool
+    """The caller uses optimistic locking: it reads the account again after VERSION_MISMATCH, and keeps this id for all
+    tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
+    VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it."""
+
+
 class Operation(TypedDict, total=False):
     """One operation, under the name of its kind."""
 
@@ -2748,6 +2812,8 @@ class Operation(TypedDict, total=False):
     """Books the cost of delivered work."""
     set_ledger_limits: OperationSetLedgerLimits
     """States or removes a ledger's debt limit."""
+    write_off: OperationWriteOff
+    """Writes off what a customer owes."""
 
 
 class SubmitGroupOptions(TypedDict, total=False):

@@ -81,6 +81,11 @@ class Effect(Record):
     """Sentences for people, about terms that were accepted but look like a mistake."""
     obstacles: list[str]
     """After a change of a top-up policy: every obstacle that remains, as in a read of the policy."""
+    write_off_cancelled: Decimal | None
+    """After a refund or a won dispute: the part that has cancelled a write-off. The customer had not paid that part, so
+    she does not get it. Absent: none. A decimal of the ledger, such as "5.00"."""
+    write_off_cancelled_units: int | None
+    """`write_off_cancelled` in minor units: a whole number."""
 
 
 class Applied(Record):
@@ -328,6 +333,11 @@ class Sums(Record):
     "5.00"."""
     closing_debt_units: int | None
     """`closing_debt` in minor units: a whole number."""
+    written_off: Decimal | None
+    """Debt that was written off, less reversals. It can be below 0. Absent: 0. A decimal of the ledger, such as
+    "5.00"."""
+    written_off_units: int | None
+    """`written_off` in minor units: a whole number."""
 
 
 class AccountSums(Record):
@@ -435,8 +445,8 @@ class Revenue(Record):
     sold_units: int
     """`sold` in minor units: a whole number."""
     earned: Decimal
-    """The value of what was used, less refunds. Use on credit counts when it happens. A decimal of the ledger, such as
-    "5.00"."""
+    """The value of what was used, less refunds. Use of an overdraft counts when it happens, and use beyond it when it
+    is paid. A decimal of the ledger, such as "5.00"."""
     earned_units: int
     """`earned` in minor units: a whole number."""
     breakage: Decimal
@@ -477,7 +487,8 @@ class Revenue(Record):
     closing_units: int
     """`closing` in minor units: a whole number."""
     opening_receivable: Decimal
-    """What customers owed before the period, without debt from chargebacks. A decimal of the ledger, such as "5.00"."""
+    """What customers owed before the period, without `opening_disputed` and `opening_unpaid`. A decimal of the ledger,
+    such as "5.00"."""
     opening_receivable_units: int
     """`opening_receivable` in minor units: a whole number."""
     closing_receivable: Decimal
@@ -503,6 +514,25 @@ class Revenue(Record):
     It can be below 0. Absent: 0. A decimal of the ledger, such as "5.00"."""
     opening_balances_units: int | None
     """`opening_balances` in minor units: a whole number."""
+    opening_unpaid: Decimal | None
+    """What was delivered and unpaid before the period: what charges owed beyond the overdraft, at face value. It is
+    earned only when it is paid, at the value of what pays it. Absent: 0. A decimal of the ledger, such as "5.00"."""
+    opening_unpaid_units: int | None
+    """`opening_unpaid` in minor units: a whole number."""
+    closing_unpaid: Decimal | None
+    """The same at the end of the period. A decimal of the ledger, such as "5.00"."""
+    closing_unpaid_units: int | None
+    """`closing_unpaid` in minor units: a whole number."""
+    written_off: Decimal | None
+    """All debt that was written off, less reversals, at face value. Absent: 0. A decimal of the ledger, such as
+    "5.00"."""
+    written_off_units: int | None
+    """`written_off` in minor units: a whole number."""
+    bad_debt: Decimal | None
+    """The part of `written_off` that was receivable. It is an expense. Absent: 0. A decimal of the ledger, such as
+    "5.00"."""
+    bad_debt_units: int | None
+    """`bad_debt` in minor units: a whole number."""
 
 
 class ExportRevenueAnswer(Record):
@@ -1380,6 +1410,21 @@ class Entry(Record):
     charged_hold: str | None
     """The debit of a charge whose hold was not open: the id of that hold. Before cluster version 14, it is absent, and
     such a debit has that id as its reference unless the caller gave one."""
+    unpaid: Decimal | None
+    """What the entry added to the account's debt that is delivered and unpaid. That is what charges owe beyond the
+    overdraft, and it is earned when it is paid. It is negative if such debt was paid, refunded or written off. The
+    account is the debited one of a debit, a capture, a chargeback or the reversal of a write-off, and otherwise the
+    credited one. Absent: nothing. A decimal of the ledger, such as "5.00"."""
+    unpaid_units: int | None
+    """`unpaid` in minor units: a whole number."""
+    write_off: bool | None
+    """Present and true if this credit writes off debt, and on the reversals of such a credit. No money was paid or
+    returned. A reversal by "system" follows a refund or a won dispute."""
+    bad_debt: Decimal | None
+    """The part of a write-off or of its reversal that the books had as receivable. Absent: nothing. A decimal of the
+    ledger, such as "5.00"."""
+    bad_debt_units: int | None
+    """`bad_debt` in minor units: a whole number."""
 
 
 class GetStatementAnswer(Record):
@@ -1517,7 +1562,7 @@ class HistoryRow(Record):
     """HistoryRow is a day's charges or refunds with one reference, an expiry, or one other change of the customer's
     credit or money."""
 
-    kind: Literal["charge", "refund", "purchase", "gift", "expiry", "transfer", "adjustment"]
+    kind: Literal["charge", "refund", "purchase", "gift", "expiry", "transfer", "adjustment", "write_off"]
     """What happened."""
     date: str
     """The day in the request's time zone, such as 2026-11-30."""
@@ -1671,7 +1716,7 @@ class Activity(Record):
 class Result(Record):
     """Result is the final answer to one attempt of one operation."""
 
-    code: Literal["applied", "invalid", "conflict", "superseded", "too_old", "too_early", "group_refused", "unknown_ledger", "unknown_account", "ledger_exists", "account_exists", "ledger_mismatch", "account_closed", "account_frozen", "insufficient_funds", "ceiling_exceeded", "overflow", "not_empty", "limit_reached", "unknown_hold", "hold_exists", "hold_captured", "hold_voided", "hold_expired", "exceeds_hold", "same_account", "version_mismatch", "velocity_exceeded", "unknown_entry", "not_reversible", "already_reversed", "exceeds_entry", "unknown_top_up", "top_up_ended", "top_up_leased", "top_up_open", "entry_expired", "bound_exceeded", "unknown_grant", "grant_exists", "grant_ended", "too_many_grants", "spends_grants", "has_parent", "has_children", "too_many_levels", "exceeds_grant", "not_a_payment", "exceeds_payment", "currency_mismatch", "price_needed", "restricted_credit", "too_many_allowances", "unknown_cap", "too_many_caps", "daily_limit_exceeded", "hold_reserved", "allowance_off", "incomplete_terms", "conflicting_terms", "label_mismatch", "too_many_labels", "hold_mismatch", "hold_in_parts", "refund_too_late", "drops_terms", "top_up_policy_off", "forfeits_credit", "part_of_group", "top_up_too_small", "allowance_exists", "final_decline"]
+    code: Literal["applied", "invalid", "conflict", "superseded", "too_old", "too_early", "group_refused", "unknown_ledger", "unknown_account", "ledger_exists", "account_exists", "ledger_mismatch", "account_closed", "account_frozen", "insufficient_funds", "ceiling_exceeded", "overflow", "not_empty", "limit_reached", "unknown_hold", "hold_exists", "hold_captured", "hold_voided", "hold_expired", "exceeds_hold", "same_account", "version_mismatch", "velocity_exceeded", "unknown_entry", "not_reversible", "already_reversed", "exceeds_entry", "unknown_top_up", "top_up_ended", "top_up_leased", "top_up_open", "entry_expired", "bound_exceeded", "unknown_grant", "grant_exists", "grant_ended", "too_many_grants", "spends_grants", "has_parent", "has_children", "too_many_levels", "exceeds_grant", "not_a_payment", "exceeds_payment", "currency_mismatch", "price_needed", "restricted_credit", "too_many_allowances", "unknown_cap", "too_many_caps", "daily_limit_exceeded", "hold_reserved", "allowance_off", "incomplete_terms", "conflicting_terms", "label_mismatch", "too_many_labels", "hold_mismatch", "hold_in_parts", "refund_too_late", "drops_terms", "top_up_policy_off", "forfeits_credit", "part_of_group", "top_up_too_small", "allowance_exists", "final_decline", "exceeds_debt"]
     """The outcome."""
     replayed: bool
     """True if the operation was answered before this request, and this repeats that answer."""
@@ -2130,6 +2175,11 @@ class ReferenceRefund(Record):
     """True if this preview's `expired` and `changes` may differ from those of the real call. That happens only if more
     than 1,000 entries are left, and hundreds of them are partly refunded or were paid in another way than the entry
     before. `charges` and `amount` are always exact."""
+    write_off_cancelled: Decimal | None
+    """The part of `amount` that has cancelled a write-off. The customer had not paid that part, so she does not get it.
+    Absent: none. A decimal of the ledger, such as "5.00"."""
+    write_off_cancelled_units: int | None
+    """`write_off_cancelled` in minor units: a whole number."""
 
 
 class AppliedGroup(Record):

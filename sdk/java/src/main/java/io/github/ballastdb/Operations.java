@@ -32,6 +32,7 @@ import io.github.ballastdb.param.SettleTopUpParams;
 import io.github.ballastdb.param.TransferParams;
 import io.github.ballastdb.param.TransferUpToParams;
 import io.github.ballastdb.param.VoidHoldParams;
+import io.github.ballastdb.param.WriteOffParams;
 
 final class Operations {
   static Route routeOf(Params params) {
@@ -65,6 +66,7 @@ final class Operations {
     if (params instanceof SetLabelsParams) return new Route("setLabels", Route.Kind.OPERATION, "/v1/accounts/{account}/labels");
     if (params instanceof CreateChargeParams) return new Route("createCharge", Route.Kind.OPERATION, "/v1/charges");
     if (params instanceof SetLedgerLimitsParams) return new Route("setLedgerLimits", Route.Kind.OPERATION, "/v1/ledgers/{ledger}/limits");
+    if (params instanceof WriteOffParams) return new Route("writeOff", Route.Kind.OPERATION, "/v1/write-offs");
     throw new AssertionError(params);
   }
 
@@ -99,6 +101,7 @@ final class Operations {
     if (params instanceof SetLabelsParams p) return Operation.setLabels(p.toBuilder().setId(id).build());
     if (params instanceof CreateChargeParams p) return Operation.charge(p.toBuilder().setId(id).build());
     if (params instanceof SetLedgerLimitsParams p) return Operation.setLedgerLimits(p.toBuilder().setId(id).build());
+    if (params instanceof WriteOffParams p) return Operation.writeOff(p.toBuilder().setId(id).build());
     throw new AssertionError(params);
   }
 }

@@ -17,6 +17,7 @@ import io.github.ballastdb.exception.CurrencyMismatchException;
 import io.github.ballastdb.exception.DailyLimitExceededException;
 import io.github.ballastdb.exception.DropsTermsException;
 import io.github.ballastdb.exception.EntryExpiredException;
+import io.github.ballastdb.exception.ExceedsDebtException;
 import io.github.ballastdb.exception.ExceedsEntryException;
 import io.github.ballastdb.exception.ExceedsGrantException;
 import io.github.ballastdb.exception.ExceedsHoldException;
@@ -147,6 +148,7 @@ final class Refusals {
       case "top_up_too_small" -> new TopUpTooSmallException(problem, null);
       case "allowance_exists" -> new AllowanceExistsException(problem, null);
       case "final_decline" -> new FinalDeclineException(problem, null);
+      case "exceeds_debt" -> new ExceedsDebtException(problem, null);
       default -> otherwise;
     };
   }

@@ -127,6 +127,7 @@ import io.github.ballastdb.param.TransferParams;
 import io.github.ballastdb.param.TransferUpToParams;
 import io.github.ballastdb.param.VoidHoldParams;
 import io.github.ballastdb.param.WatchParams;
+import io.github.ballastdb.param.WriteOffParams;
 import java.math.BigDecimal;
 import java.util.List;
 
@@ -618,6 +619,16 @@ public abstract class Routes {
   /** Returns cash to a customer. It takes no grant, no held money and no overdraft. */
   public AppliedAmount payout(String account) {
     return payout(PayoutParams.builder(account).build());
+  }
+
+  /** Writes off what a customer owes. It is no sale and no gift. */
+  public AppliedChange writeOff(WriteOffParams params) {
+    return transport.call(new Route("writeOff", Route.Kind.OPERATION, "/v1/write-offs"), params.fields(), AppliedChange.class);
+  }
+
+  /** Writes off what a customer owes. It is no sale and no gift. */
+  public AppliedChange writeOff(String account) {
+    return writeOff(WriteOffParams.builder(account).build());
   }
 
   /** Takes back the credit that a disputed payment bought. */

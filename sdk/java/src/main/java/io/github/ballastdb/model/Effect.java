@@ -25,6 +25,8 @@ public final class Effect extends Model {
   @SerializedName("held_back") private String heldBack;
   @SerializedName("warnings") private List<String> warnings = List.of();
   @SerializedName("obstacles") private List<String> obstacles = List.of();
+  @SerializedName("write_off_cancelled") private BigDecimal writeOffCancelled;
+  @SerializedName("write_off_cancelled_units") private BigInteger writeOffCancelledUnits;
 
   /** The credit and the money that moved, one for each currency. The first has the credit. */
   public List<CreditChange> getChanges() { return changes; }
@@ -75,4 +77,11 @@ public final class Effect extends Model {
 
   /** After a change of a top-up policy: every obstacle that remains, as in a read of the policy. */
   public List<String> getObstacles() { return obstacles; }
+
+  /** After a refund or a won dispute: the part that has cancelled a write-off. The customer had not paid that part,
+   * so she does not get it. Absent: none. A decimal of the ledger, such as "5.00". */
+  public BigDecimal getWriteOffCancelled() { return writeOffCancelled; }
+
+  /** <code>write_off_cancelled</code> in minor units: a whole number. */
+  public BigInteger getWriteOffCancelledUnits() { return writeOffCancelledUnits; }
 }

@@ -78,6 +78,11 @@ public final class Entry extends Model {
   @SerializedName("held_back") private TopUpHeldBack heldBack;
   @SerializedName("pauses_top_ups") private boolean pausesTopUps;
   @SerializedName("charged_hold") private String chargedHold;
+  @SerializedName("unpaid") private BigDecimal unpaid;
+  @SerializedName("unpaid_units") private BigInteger unpaidUnits;
+  @SerializedName("write_off") private boolean writeOff;
+  @SerializedName("bad_debt") private BigDecimal badDebt;
+  @SerializedName("bad_debt_units") private BigInteger badDebtUnits;
 
   /** The account that the entry is about: the subaccount that spent, the sender of a transfer, or else the
    * customer. */
@@ -296,4 +301,24 @@ public final class Entry extends Model {
   /** The debit of a charge whose hold was not open: the id of that hold. Before cluster version 14, it is absent,
    * and such a debit has that id as its reference unless the caller gave one. */
   public String getChargedHold() { return chargedHold; }
+
+  /** What the entry added to the account's debt that is delivered and unpaid. That is what charges owe beyond the
+   * overdraft, and it is earned when it is paid. It is negative if such debt was paid, refunded or written off.
+   * The account is the debited one of a debit, a capture, a chargeback or the reversal of a write-off, and
+   * otherwise the credited one. Absent: nothing. A decimal of the ledger, such as "5.00". */
+  public BigDecimal getUnpaid() { return unpaid; }
+
+  /** <code>unpaid</code> in minor units: a whole number. */
+  public BigInteger getUnpaidUnits() { return unpaidUnits; }
+
+  /** Present and true if this credit writes off debt, and on the reversals of such a credit. No money was paid or
+   * returned. A reversal by "system" follows a refund or a won dispute. */
+  public boolean getWriteOff() { return writeOff; }
+
+  /** The part of a write-off or of its reversal that the books had as receivable. Absent: nothing. A decimal of the
+   * ledger, such as "5.00". */
+  public BigDecimal getBadDebt() { return badDebt; }
+
+  /** <code>bad_debt</code> in minor units: a whole number. */
+  public BigInteger getBadDebtUnits() { return badDebtUnits; }
 }

@@ -23,7 +23,7 @@ public final class HistoryRow extends Model {
   @SerializedName("spender") private String spender;
   @SerializedName("origin") private String origin;
 
-  /** What happened. Known values: charge, refund, purchase, gift, expiry, transfer, adjustment. */
+  /** What happened. Known values: charge, refund, purchase, gift, expiry, transfer, adjustment, write_off. */
   public String getKind() { return kind; }
 
   /** The day in the request's time zone, such as 2026-11-30. */

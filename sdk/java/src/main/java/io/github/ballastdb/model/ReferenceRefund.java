@@ -30,6 +30,8 @@ public final class ReferenceRefund extends Model {
   @SerializedName("sequence") private long sequence;
   @SerializedName("oldest_sequence") private Long oldestSequence;
   @SerializedName("estimated") private boolean estimated;
+  @SerializedName("write_off_cancelled") private BigDecimal writeOffCancelled;
+  @SerializedName("write_off_cancelled_units") private BigInteger writeOffCancelledUnits;
 
   /** The id of the refund. Empty in a preview without an id. */
   public String getOperation() { return operation; }
@@ -98,4 +100,11 @@ public final class ReferenceRefund extends Model {
    * That happens only if more than 1,000 entries are left, and hundreds of them are partly refunded or were
    * paid in another way than the entry before. <code>charges</code> and <code>amount</code> are always exact. */
   public boolean getEstimated() { return estimated; }
+
+  /** The part of <code>amount</code> that has cancelled a write-off. The customer had not paid that part, so she
+   * does not get it. Absent: none. A decimal of the ledger, such as "5.00". */
+  public BigDecimal getWriteOffCancelled() { return writeOffCancelled; }
+
+  /** <code>write_off_cancelled</code> in minor units: a whole number. */
+  public BigInteger getWriteOffCancelledUnits() { return writeOffCancelledUnits; }
 }

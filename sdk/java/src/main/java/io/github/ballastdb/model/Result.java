@@ -49,7 +49,7 @@ public final class Result extends Model {
    * unknown_cap, too_many_caps, daily_limit_exceeded, hold_reserved, allowance_off, incomplete_terms,
    * conflicting_terms, label_mismatch, too_many_labels, hold_mismatch, hold_in_parts, refund_too_late,
    * drops_terms, top_up_policy_off, forfeits_credit, part_of_group, top_up_too_small, allowance_exists,
-   * final_decline. */
+   * final_decline, exceeds_debt. */
   public String getCode() { return code; }
 
   /** True if the operation was answered before this request, and this repeats that answer. */

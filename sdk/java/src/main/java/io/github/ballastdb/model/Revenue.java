@@ -47,6 +47,14 @@ public final class Revenue extends Model {
   @SerializedName("closing_ending_units") private BigInteger closingEndingUnits;
   @SerializedName("opening_balances") private BigDecimal openingBalances;
   @SerializedName("opening_balances_units") private BigInteger openingBalancesUnits;
+  @SerializedName("opening_unpaid") private BigDecimal openingUnpaid;
+  @SerializedName("opening_unpaid_units") private BigInteger openingUnpaidUnits;
+  @SerializedName("closing_unpaid") private BigDecimal closingUnpaid;
+  @SerializedName("closing_unpaid_units") private BigInteger closingUnpaidUnits;
+  @SerializedName("written_off") private BigDecimal writtenOff;
+  @SerializedName("written_off_units") private BigInteger writtenOffUnits;
+  @SerializedName("bad_debt") private BigDecimal badDebt;
+  @SerializedName("bad_debt_units") private BigInteger badDebtUnits;
 
   /** A code of ISO 4217, or else the ledger's asset. */
   public String getCurrency() { return currency; }
@@ -71,8 +79,8 @@ public final class Revenue extends Model {
   /** <code>sold</code> in minor units: a whole number. */
   public BigInteger getSoldUnits() { return soldUnits; }
 
-  /** The value of what was used, less refunds. Use on credit counts when it happens. A decimal of the ledger, such
-   * as "5.00". */
+  /** The value of what was used, less refunds. Use of an overdraft counts when it happens, and use beyond it when
+   * it is paid. A decimal of the ledger, such as "5.00". */
   public BigDecimal getEarned() { return earned; }
 
   /** <code>earned</code> in minor units: a whole number. */
@@ -134,7 +142,8 @@ public final class Revenue extends Model {
   /** <code>closing</code> in minor units: a whole number. */
   public BigInteger getClosingUnits() { return closingUnits; }
 
-  /** What customers owed before the period, without debt from chargebacks. A decimal of the ledger, such as "5.00". */
+  /** What customers owed before the period, without <code>opening_disputed</code> and <code>opening_unpaid</code>.
+   * A decimal of the ledger, such as "5.00". */
   public BigDecimal getOpeningReceivable() { return openingReceivable; }
 
   /** <code>opening_receivable</code> in minor units: a whole number. */
@@ -172,4 +181,32 @@ public final class Revenue extends Model {
 
   /** <code>opening_balances</code> in minor units: a whole number. */
   public BigInteger getOpeningBalancesUnits() { return openingBalancesUnits; }
+
+  /** What was delivered and unpaid before the period: what charges owed beyond the overdraft, at face value. It is
+   * earned only when it is paid, at the value of what pays it. Absent: 0. A decimal of the ledger, such as
+   * "5.00". */
+  public BigDecimal getOpeningUnpaid() { return openingUnpaid; }
+
+  /** <code>opening_unpaid</code> in minor units: a whole number. */
+  public BigInteger getOpeningUnpaidUnits() { return openingUnpaidUnits; }
+
+  /** The same at the end of the period. A decimal of the ledger, such as "5.00". */
+  public BigDecimal getClosingUnpaid() { return closingUnpaid; }
+
+  /** <code>closing_unpaid</code> in minor units: a whole number. */
+  public BigInteger getClosingUnpaidUnits() { return closingUnpaidUnits; }
+
+  /** All debt that was written off, less reversals, at face value. Absent: 0. A decimal of the ledger, such as
+   * "5.00". */
+  public BigDecimal getWrittenOff() { return writtenOff; }
+
+  /** <code>written_off</code> in minor units: a whole number. */
+  public BigInteger getWrittenOffUnits() { return writtenOffUnits; }
+
+  /** The part of <code>written_off</code> that was receivable. It is an expense. Absent: 0. A decimal of the
+   * ledger, such as "5.00". */
+  public BigDecimal getBadDebt() { return badDebt; }
+
+  /** <code>bad_debt</code> in minor units: a whole number. */
+  public BigInteger getBadDebtUnits() { return badDebtUnits; }
 }

@@ -44,6 +44,8 @@ public final class Sums extends Model {
   @SerializedName("opening_debt_units") private BigInteger openingDebtUnits;
   @SerializedName("closing_debt") private BigDecimal closingDebt;
   @SerializedName("closing_debt_units") private BigInteger closingDebtUnits;
+  @SerializedName("written_off") private BigDecimal writtenOff;
+  @SerializedName("written_off_units") private BigInteger writtenOffUnits;
 
   /** The posted balance before the period. A decimal of the ledger, such as "5.00". */
   public BigDecimal getOpening() { return opening; }
@@ -161,4 +163,11 @@ public final class Sums extends Model {
 
   /** <code>closing_debt</code> in minor units: a whole number. */
   public BigInteger getClosingDebtUnits() { return closingDebtUnits; }
+
+  /** Debt that was written off, less reversals. It can be below 0. Absent: 0. A decimal of the ledger, such as
+   * "5.00". */
+  public BigDecimal getWrittenOff() { return writtenOff; }
+
+  /** <code>written_off</code> in minor units: a whole number. */
+  public BigInteger getWrittenOffUnits() { return writtenOffUnits; }
 }

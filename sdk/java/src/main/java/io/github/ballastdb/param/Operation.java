@@ -67,4 +67,6 @@ public final class Operation extends Params {
   public static Operation charge(CreateChargeParams params) { return new Operation("charge", params); }
 
   public static Operation setLedgerLimits(SetLedgerLimitsParams params) { return new Operation("set_ledger_limits", params); }
+
+  public static Operation writeOff(WriteOffParams params) { return new Operation("write_off", params); }
 }
