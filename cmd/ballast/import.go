@@ -37,12 +37,11 @@ func newImportCommand(a *cli.App) *cobra.Command {
 	options := importer.Options{Mapping: importer.DefaultMapping()}
 	var files importFiles
 	cmd := &cobra.Command{
-		Use:   "import FILE",
-		Short: "Load credits and debits from a table: CSV, Excel",
-		Long:  fmt.Sprintf(importHelp, strings.Join(importer.BuiltIn(), ", ")),
-		Example: "  ballast import rows.csv --ledger usd --create-accounts --dry-run\n" +
-			"  ballast import report.csv --ledger eur --map stripe --create-accounts",
-		Args: cli.Args("FILE"),
+		Use:     "import FILE",
+		Short:   "Load credits and debits from a table: CSV, Excel",
+		Long:    fmt.Sprintf(importHelp, strings.Join(importer.BuiltIn(), ", ")),
+		Example: "  ballast import rows.csv --ledger usd --create-accounts --dry-run",
+		Args:    cli.Args("FILE"),
 	}
 	cmd.RunE = connectedImport(a, cmd, &options, &files)
 	flags := cmd.Flags()
@@ -71,7 +70,7 @@ func newImportCommand(a *cli.App) *cobra.Command {
 		"expires", "free", "priority", "code", "code-is", "price", "price-currency", "price-currency-is", "only", "starts",
 		"opening-balances", "label", "labels", "labels-only", "overwrite-labels", "minor-units", "major-units", "round",
 		"unit", "total-line", "movement-line", "debt-limit", "price-unit", "yes",
-		"left", "period-ends", "from", "every", "every-is", "rollover", "plan-name")
+		"left", "period-ends", "from", "every", "every-is", "rollover", "plan-name", "period-starts", "every-count", "last-period")
 	return cmd
 }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"strings"
 
@@ -65,8 +66,7 @@ func addMappingFlags(flags *pflag.FlagSet, m *importer.Mapping) {
 	addLimitFlags(flags, m)
 	flags.BoolVar(&m.DayFirst, "day-first", false, "dates such as 03/04/2026 are in April (default: found)")
 	flags.BoolVar(&m.MonthFirst, "month-first", false, "dates such as 03/04/2026 are in March (default: found)")
-	flags.StringSliceVar(&m.Accept, "accept", nil, "go on although the file contradicts the flags in these `topics`: "+
-		"currency, kind, status, balance, fees, terms, debts")
+	flags.StringSliceVar(&m.Accept, "accept", nil, "go on despite a doubt in these `topics`: "+strings.Join(importer.Topics, ", "))
 	flags.StringVar(&m.Duplicates, "duplicates", "", "`action` for rows that may have been imported under another id: skip or import")
 	rediscmd.AddUnitFlags(flags, &m.Units)
 	addNotationFlags(flags, &m.Decimal)
@@ -78,8 +78,10 @@ func addPlanFlags(flags *pflag.FlagSet, c *importer.PlanColumns) {
 	flags.StringVar(&c.Left, "left", "", "`column` of what is left of a plan's present period; it makes each row a plan")
 	flags.StringVar(&c.PeriodEnds, "period-ends", "", "`column` of the end of a plan's present period; a date means its first moment")
 	flags.StringVar(&c.From, "from", "", "`column` of the date on which a plan's first period began")
+	flags.StringVar(&c.PeriodStarts, "period-starts", "", "`column` of the start of a plan's present period, if renewals may have moved")
 	flags.StringVar(&c.Every, "every", "", "`column` of the length of a plan's periods, such as month, 3months or 30d")
 	flags.StringVar(&c.EveryIs, "every-is", "", "`period` of the plans that have none, such as month")
+	flags.StringVar(&c.EveryCount, "every-count", "", "`column` of the number of days, weeks or months in a plan's period")
 	flags.StringVar(&c.Rollover, "rollover", "", "`column` of the most that a plan carries into its next period")
 	flags.StringVar(&c.PlanName, "plan-name", "", "`column` of the allowance's name, if an account has several plans")
 }
@@ -136,7 +138,7 @@ func (f notationFlag) Set(text string) error {
 // importFiles are the other files of an import.
 type importFiles struct {
 	report, mapFrom, mapTo string
-	leaveOut               []string
+	leaveOut, lastPeriod   []string
 }
 
 func (f *importFiles) addFlags(flags *pflag.FlagSet) {
@@ -144,6 +146,7 @@ func (f *importFiles) addFlags(flags *pflag.FlagSet) {
 	flags.StringVar(&f.mapFrom, "map", "", "`file` that says which column is which; flags win")
 	flags.StringVar(&f.mapTo, "save-map", "", "write what --map and flags say to this `file`")
 	flags.StringArrayVar(&f.leaveOut, "leave-out", nil, "leave out the rows with these `column=values`, such as Type=Fee,Payout")
+	flags.StringArrayVar(&f.lastPeriod, "last-period", nil, "`column=values` of plans that end with their period, such as auto_renew=no")
 }
 
 // mapping loads --map for settings without a flag, and writes --save-map.
@@ -163,21 +166,30 @@ func (f *importFiles) mapping(flags *pflag.FlagSet, raw bool, m *importer.Mappin
 	if err := preferColumns(flags, m); err != nil {
 		return err
 	}
-	for _, rule := range f.leaveOut {
-		column, values, found := strings.Cut(rule, "=")
-		if !found {
-			return cli.Usagef("--leave-out %s: it must be COLUMN=VALUE, such as Type=Fee,Payout", rule)
-		}
-		if m.LeaveOut == nil {
-			m.LeaveOut = map[string][]string{}
-		}
-		m.LeaveOut[column] = append(m.LeaveOut[column], strings.Split(values, ",")...)
-		if strings.Contains(values, ", ") { // one value, such as "Balance on March 31, 2026"
-			m.LeaveOut[column] = append(m.LeaveOut[column], values)
-		}
+	if err := cmp.Or(addRules(&m.LeaveOut, "--leave-out", f.leaveOut), addRules(&m.LastPeriod, "--last-period", f.lastPeriod)); err != nil {
+		return err
 	}
 	if f.mapTo != "" {
 		return m.Save(f.mapTo)
+	}
+	return nil
+}
+
+// addRules adds the values that a flag names to those of their columns.
+func addRules(byColumn *map[string][]string, flag string, rules []string) error {
+	for _, rule := range rules {
+		column, values, found := strings.Cut(rule, "=")
+		if !found {
+			return cli.Usagef("%s %s: it must be COLUMN=VALUE, such as Type=Fee,Payout", flag, rule)
+		}
+		if *byColumn == nil {
+			*byColumn = map[string][]string{}
+		}
+		all := append((*byColumn)[column], strings.Split(values, ",")...)
+		if strings.Contains(values, ", ") { // one value, such as "Balance on March 31, 2026"
+			all = append(all, values)
+		}
+		(*byColumn)[column] = all
 	}
 	return nil
 }

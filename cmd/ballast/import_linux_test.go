@@ -9,19 +9,19 @@ import (
 
 func TestAnImportAsksOnATerminalAfterAWarning(t *testing.T) {
 	for name, c := range map[string]struct {
-		amount, typed, flag string
-		asks, sends         bool
+		suspended, typed, flag string
+		asks, sends            bool
 	}{
-		"no":         {"1250", "\n", "", true, false},
-		"yes":        {"1250", "y\n", "", true, true},
-		"--yes":      {"1250", "n\n", "--yes", false, true},
-		"no warning": {"12.50", "n\n", "", false, true},
-		"no input":   {"1250", "", "", false, true},
+		"no":         {"true", "\n", "", true, false},
+		"yes":        {"true", "y\n", "", true, true},
+		"--yes":      {"true", "n\n", "--yes", false, true},
+		"no warning": {"false", "n\n", "", false, true},
+		"no input":   {"true", "", "", false, true},
 	} {
 		f, s := booksSession(t)
 		f.sent = nil
 		file := filepath.Join(t.TempDir(), "rows.csv")
-		if err := os.WriteFile(file, []byte("id,account,kind,amount\nr1,zoe,credit,"+c.amount+"\n"), 0o600); err != nil {
+		if err := os.WriteFile(file, []byte("id,account,kind,amount,suspended\nr1,zoe,credit,12.50,"+c.suspended+"\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		shown := s.typingOnTerminal(c.typed, strings.Fields("import "+file+" --ledger usd --create-accounts "+c.flag)...)

@@ -92,7 +92,7 @@ func TestRedisFlags(t *testing.T) {
 	}
 }
 
-// TestImportIntoOldAccounts: history that has expired keeps nobody from importing a file.
+// TestImportIntoOldAccounts: a statement that ends in expired history is no error.
 func TestImportIntoOldAccounts(t *testing.T) {
 	f, s := start(t)
 	f.open("alice", 0, 0).LastSequence = 5

@@ -12,8 +12,10 @@ type Meaning int
 const (
 	// Paid means that the money has moved, or that the cell says nothing about it.
 	Paid Meaning = iota
-	// Unclear is a status that is not known.
+	// Unclear is a remark that is most likely not about the row's money.
 	Unclear
+	// Unknown is a status that may mean Paid or Unpaid.
+	Unknown
 	// Unpaid means that the money has not moved, has come back, or must not be spent.
 	Unpaid
 )
@@ -45,14 +47,10 @@ var (
 	// A subscription that was cancelled has still been paid for, so some only cause a warning.
 	events = map[string]Meaning{
 		"disabled": Unpaid, "deactivated": Unpaid, "deactivation": Unpaid, "revoked": Unpaid, "voided": Unpaid, "blocked": Unpaid,
-		"deleted": Unpaid, "refunded": Unpaid, "reversed": Unpaid, "failed": Unpaid, "gesperrt": Unpaid, "deaktiviert": Unpaid,
+		"refunded": Unpaid, "reversed": Unpaid, "failed": Unpaid, "gesperrt": Unpaid, "deaktiviert": Unpaid,
 		"storniert": Unclear, "cancelled": Unclear, "canceled": Unclear, "cancellation": Unclear, "suspended": Unclear, "frozen": Unclear,
 	}
 	eventNameWords = SetOf("is, at, on, since, date, time, timestamp, utc, card, am")
-	// Without its eventNameWords, a column about the renewal of a plan has one of these names.
-	cancellations = SetOf(`cancel, cancelled, canceled, cancellation, storniert, gekündigt,
-		cancel period end, cancels period end, cancelled period end, canceled period end, cancel end of period`)
-	renewals = SetOf("auto renew, autorenew, auto renewal, will renew, renew, renews")
 
 	yes = SetOf("yes, y, true, t, 1, ja, wahr")
 	no  = SetOf("no, n, false, f, 0, nein, falsch")
@@ -65,6 +63,9 @@ func StatusColumn(name string) (meaning func(cell string) Meaning, mixed bool) {
 	others := slices.DeleteFunc(slices.Clone(words), statusWords.Has)
 	question := strings.TrimSuffix(strings.TrimPrefix(strings.TrimPrefix(strings.Join(words, " "), "is "), "amount "), " amount")
 	event := events[eventIn(words)]
+	if deletion := deletionColumn(words); deletion != nil {
+		return deletion, true
+	}
 	switch isStatus := len(others) < len(words) && (len(others) == 0 || statusNameWords.HasAll(others)); {
 	case isStatus && !slices.Contains(words, "info"):
 		return statusMeaning, false
@@ -87,26 +88,6 @@ func StatusColumn(name string) (meaning func(cell string) Meaning, mixed bool) {
 	return nil, false
 }
 
-// CancellationColumn returns how to understand a column that says whether a plan renews; nil if
-// the column has another name. A cancelled plan is Unclear.
-func CancellationColumn(name string) func(cell string) Meaning {
-	var isCancelled func(cell string) bool
-	switch event := eventIn(Words(name)); {
-	case cancellations.Has(event):
-		isCancelled = func(cell string) bool { return IsDate(cell) || yes.Has(strings.ToLower(cell)) }
-	case renewals.Has(event):
-		isCancelled = func(cell string) bool { return no.Has(strings.ToLower(cell)) }
-	default:
-		return nil
-	}
-	return func(cell string) Meaning {
-		if isCancelled(cell) {
-			return Unclear
-		}
-		return Paid
-	}
-}
-
 func eventIn(name []string) string {
 	return strings.Join(slices.DeleteFunc(slices.Clone(name), eventNameWords.Has), " ")
 }
@@ -120,7 +101,7 @@ func statusMeaning(cell string) Meaning {
 		slices.ContainsFunc(words, failureWords.Has) && !slices.ContainsFunc(words, laterEvents.Has):
 		return Unpaid
 	}
-	return Unclear
+	return Unknown
 }
 
 // answerMeaning also reads amounts: any in "Amount Refunded" is worth a look, unless it is 0.
@@ -129,7 +110,7 @@ func answerMeaning(question, cell string) Meaning {
 	case questions[question].Has(cell):
 		return Unpaid
 	case question == "refunded" && strings.ContainsAny(cell, "123456789"):
-		return Unclear
+		return Unknown
 	}
 	return Paid
 }

@@ -117,6 +117,11 @@ func ShowsMajorUnits(text string, scale uint32, asset string) bool {
 	return c.withDecimals(scale, asset) != ""
 }
 
+// HasDecimals reports whether the decimals of an amount suggest that it counts the asset itself.
+func (c *UnitCheck) HasDecimals(scale uint32, asset string) bool {
+	return c.withDecimals(scale, asset) != ""
+}
+
 // Warning says how the amounts are read, or returns "" if their unit is not in doubt. Scale and
 // asset are the ledger's, or those of the prices.
 func (c *UnitCheck) Warning(u Units, scale uint32, asset string) string {
@@ -135,12 +140,12 @@ func (c *UnitCheck) Warning(u Units, scale uint32, asset string) string {
 			noun, decimal, amount.Format(100, scale), flag)
 	case u.MinorUnits && c.whole != "" && isCurrency && scale > ofCurrency:
 		meant := UnitOf(ofCurrency)
-		return fmt.Sprintf("the ledger has more decimals than %s, so --minor-units reads %s as %s. If it means %s, give %s %s instead",
-			asset, c.whole, read.ToWhole(c.whole), meant.ToWhole(c.whole), flag, meant)
+		return fmt.Sprintf("the ledger has more decimals than %s, so --minor-units reads %s as %s. If it means %s, give %s %s instead. "+
+			"Otherwise, give %[5]s %[7]s", asset, c.whole, read.ToWhole(c.whole), meant.ToWhole(c.whole), flag, meant, read)
 	case !u.MinorUnits && decimal == "" && c.whole != "":
 		likely := LikelyUnit(scale, asset)
-		return fmt.Sprintf("every %s is a whole number, so %s is read as %[2]s.%s. If it means %s, give %s %s. Otherwise, %[5]s 1 "+
-			"turns this warning off", noun, c.whole, strings.Repeat("0", int(scale)), likely.ToWhole(c.whole), flag, likely)
+		return fmt.Sprintf("every %s is a whole number, so %s is read as %[2]s.%s. If it means %s, give %s %s. Otherwise, give %[5]s 1",
+			noun, c.whole, strings.Repeat("0", int(scale)), likely.ToWhole(c.whole), flag, likely)
 	}
 	return ""
 }

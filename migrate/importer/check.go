@@ -45,7 +45,6 @@ type plan struct {
 	opening     *openingBalance // nil: the file has none
 
 	ids            *keys
-	movements      *keys // of rows that have ids of their own; see movementKey
 	samples        *keys // of the rows of totals; see sampleKey
 	layout         layout
 	idsFromContent bool
@@ -64,6 +63,8 @@ type plan struct {
 
 	children   lines // the rows of 0 whose account has a parent
 	zeroGrants lines // the rows of 0 that have the terms of a grant
+	// repeatedGrants are the grants without ids that equal an earlier row.
+	repeatedGrants tally
 	// apostropheColumns are the columns of accounts, if an apostrophe was removed there.
 	apostropheColumns []int
 
@@ -102,7 +103,7 @@ func newPlan(seed maphash.Seed, summary *Summary) (*plan, error) {
 		return nil, err
 	}
 	return &plan{
-		spool: rows, accounts: named, empty: empty, ids: newKeys(seed), movements: newKeys(seed), samples: newKeys(seed), summary: summary,
+		spool: rows, accounts: named, empty: empty, ids: newKeys(seed), samples: newKeys(seed), summary: summary,
 	}, nil
 }
 
@@ -134,7 +135,6 @@ func (p *plan) close() {
 		p.labels.close()
 	}
 	p.ids.close()
-	p.movements.close()
 	p.samples.close()
 }
 
@@ -166,6 +166,7 @@ func (p *plan) read(ctx context.Context, t *table.Table, reader *reading) error 
 		uncharged = -1
 	}
 	var unitCheck cells.UnitCheck
+	lastLine := newLastLineCheck(reader)
 	for line, err := range t.Rows(ctx) {
 		if err != nil {
 			return err
@@ -187,6 +188,7 @@ func (p *plan) read(ctx context.Context, t *table.Table, reader *reading) error 
 			err = sums.add(reader, line, &next, decimal)
 		}
 		if err == nil || errors.Is(err, errZero) {
+			lastLine.see(line)
 			if t.IsConverted() {
 				p.summary.seeNames(append(slices.Sorted(maps.Values(labels)), next.account, next.reference))
 			}
@@ -199,6 +201,9 @@ func (p *plan) read(ctx context.Context, t *table.Table, reader *reading) error 
 		}
 		if err == nil {
 			unitCheck.See(decimal)
+			if reader.IDFromRow && reader.copies.at(line.Line) > 1 && next.isGrant {
+				p.repeatedGrants.add(&next, next.account)
+			}
 			for _, d := range detectors {
 				d.see(line.Cells, &next)
 			}
@@ -221,15 +226,17 @@ func (p *plan) read(ctx context.Context, t *table.Table, reader *reading) error 
 		p.summary.Apostrophes = true
 	}
 	p.summary.Blank = t.Blank()
-	incomplete := t.Incomplete(reader.amount, reader.credit, reader.debit, reader.price)
-	unitWarning := unitCheck.Warning(reader.Units, reader.scale, reader.asset)
-	for _, doubt := range []string{unitWarning, reader.priceWarning(), incomplete, t.IgnoredOption()} {
+	for _, doubt := range []string{t.Incomplete(), t.IgnoredOption()} {
 		if doubt != "" {
 			p.summary.warn("%s", doubt)
 		}
 	}
 	p.reportTotals(reader)
 	p.reportEvidence(detectors, reader.Accept)
+	ofAmounts := unitEvidence(&unitCheck, reader.Units, reader.scale, reader.asset)
+	for _, e := range slices.Concat(ofAmounts, reader.priceEvidence(), lastLine.found) {
+		p.report(e, reader.Accept)
+	}
 	if err := sums.rows(reader, func(next *row, err error) error { return p.addRow(next, next.line, err) }); err != nil {
 		return err
 	}
@@ -267,11 +274,6 @@ func (p *plan) addRow(next *row, line int, problem error) error {
 	p.hasSeconds = p.hasSeconds || next.eventTime%int64(time.Minute) != 0
 	p.hasTimeOfDay = p.hasTimeOfDay || next.eventTime != 0 && next.eventTime != p.startOfDay(next.eventTime)
 	p.hasLegacyIDs = p.hasLegacyIDs || next.legacyID != ""
-	if same := movementKey(next); same != "" && !p.idsFromContent {
-		if err := p.movements.add(same, next.line); err != nil {
-			return err
-		}
-	}
 	return errors.Join(p.ids.add(next.id, next.line), p.accounts.rows.add(next.account, next.line), p.spool.add(next))
 }
 

@@ -54,7 +54,7 @@ func (s ClientStore) Statement(ctx context.Context, account string, before uint6
 	var page []*ballastv1.Entry
 	for entry, err := range s.Client.Statement(ctx, account, before, client.WithPageSize(statementPage)) {
 		if errors.Is(err, client.ErrExpired) {
-			return page, 0, nil // the store does not know the ids of older entries either
+			return page, 0, nil // see checkExpiredHistory
 		}
 		if err != nil {
 			return nil, 0, err
@@ -65,6 +65,15 @@ func (s ClientStore) Statement(ctx context.Context, account string, before uint6
 		}
 	}
 	return page, 0, nil
+}
+
+// HistoryBegins implements Store. The answer about an unknown id has that time.
+func (s ClientStore) HistoryBegins(ctx context.Context) (time.Time, error) {
+	answer, err := s.Operation(ctx, s.NewID())
+	if err != nil || answer.GetHistoryBegins() == 0 {
+		return time.Time{}, err
+	}
+	return time.Unix(0, answer.GetHistoryBegins()), nil
 }
 
 // AccountIDs implements Store.

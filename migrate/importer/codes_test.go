@@ -34,6 +34,7 @@ func TestCodesOfRows(t *testing.T) {
 	run := func(content string, change func(*Options)) (map[int64]uint32, error) {
 		store, options := &codeRecorder{fakeStore: newFakeStore(), sent: map[int64]uint32{}}, optionsFor(writeFile(t, content))
 		options.Mapping = Mapping{ID: "id", Account: "account", Amount: "amount", KindIs: "credit", Code: "model", CodeIs: "whisper"}
+		notInCents(&options)
 		change(&options)
 		_, err := Run(t.Context(), store, options)
 		return store.sent, err

@@ -136,42 +136,42 @@ func (r *run) restoringDebtLimit(ctx context.Context, a *ballastv1.Account) (*ba
 	return newDebtLimit(a.GetId(), a.GetVersion(), *own), nil
 }
 
-// accountHistory is what resumeDebts needs from a statement.
-type accountHistory struct {
-	openedByImport bool
-	movements      int
-}
-
-// resumeDebts lets a run continue or repeat an earlier one, and returns the rows that are booked.
-// A row that was booked as an overrun must be sent as one again, or it would conflict. An account
-// still counts as new, and gets a projection, if an import has opened it and only the file's rows
-// have moved its money.
-func (r *run) resumeDebts(ctx context.Context, projections map[string]*projection) (booked lines, err error) {
-	p, histories := r.plan, map[string]*accountHistory{}
+// projectExisting adds the existing accounts on which the file may leave a debt, and returns the
+// rows that are booked. An opening debt is a fact, so any account may get one. For other rows, the
+// account's money must come only from opening balances and from rows of this file.
+//
+// If debts are accepted, a row that was booked as an overrun is sent as one again, or it would
+// conflict.
+func (r *run) projectExisting(ctx context.Context, projections map[string]*projection, accepted bool) (booked lines, err error) {
+	p, movements := r.plan, map[string]*int{} // of each account, without opening balances
 	entries, overruns := newKeys(r.seed), newKeys(r.seed)
 	defer entries.close()
 	defer overruns.close()
 	err = r.readStatements(ctx, p.accounts, r.newest, 0, func(account string) func(*ballastv1.Entry) error {
-		h := &accountHistory{}
-		histories[account] = h
+		count := new(1) // stands for history that has expired
+		movements[account] = count
 		return func(e *ballastv1.Entry) error {
 			id := e.GetOperationId()
-			h.openedByImport = h.openedByImport || id == accountOperation(r.IDPrefix, account)
-			if strings.HasPrefix(id, debtID) {
+			if strings.HasPrefix(id, debtID) && accepted {
 				p.noteIndebted(account)
+			}
+			if e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_ACCOUNT_CREATED {
+				*count--
 			}
 			if e.GetAmount() == 0 {
 				return nil
 			}
-			h.movements++
 			key := bookingKey(rowOf(account, e), id)
-			if e.GetOverrun() {
+			if !e.GetOpeningBalance() {
+				*count++
+			}
+			if e.GetOverrun() && accepted {
 				return errors.Join(entries.add(key, 0), overruns.add(key, 0))
 			}
 			return entries.add(key, 0)
 		}
 	})
-	if err != nil || len(histories) == 0 {
+	if err != nil || len(movements) == 0 {
 		return nil, err
 	}
 	booked = slices.Clone(p.duplicates)
@@ -179,17 +179,17 @@ func (r *run) resumeDebts(ctx context.Context, projections map[string]*projectio
 		return nil, err
 	}
 	err = r.eachRow(func(next *row) error {
-		if h := histories[next.account]; h != nil && booked.has(next.line) {
-			h.movements--
+		if count := movements[next.account]; count != nil && booked.has(next.line) {
+			*count--
 		}
 		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
-	maps.DeleteFunc(histories, func(_ string, h *accountHistory) bool { return !h.openedByImport || h.movements > 0 })
-	return booked, r.eachAccount(ctx, slices.Collect(maps.Keys(histories)), func(a *ballastv1.Account) {
-		projections[a.GetId()] = &projection{ours: a, floor: a.GetFloor(), balance: a.GetPosted(), debtLimit: a.GetDebtLimit()}
+	maps.DeleteFunc(movements, func(_ string, count *int) bool { return *count > 0 && !r.OpeningBalances })
+	return booked, r.eachAccount(ctx, slices.Collect(maps.Keys(movements)), func(a *ballastv1.Account) {
+		projections[a.GetId()] = &projection{ours: a, floor: a.GetFloor(), balance: a.GetAvailable() + a.GetFloor(), debtLimit: a.GetDebtLimit()}
 	})
 }
 

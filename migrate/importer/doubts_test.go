@@ -3,6 +3,7 @@ package importer
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -54,13 +55,16 @@ func TestAWordMeansTheSameAsAFlagAndAsADate(t *testing.T) {
 func TestADoubtIsConfirmedBeforeAnythingIsSent(t *testing.T) {
 	declined := errors.New("declined")
 	for content, want := range map[string]error{
-		"id,account,amount\n1,a,1250\n":                declined,
-		"id,account,amount\n1,a,12.50\n":               nil,
-		"id,account,amount,status\n1,a,12.50,failed\n": nil,
+		"id,account,amount,suspended\n1,a,12.50,true\n": declined,
+		"id,account,amount\n1,a,12.50\n":                nil,
+		"id,account,amount,status\n1,a,12.50,failed\n":  nil,
 	} {
 		var file string
 		got, _, err := balances(t, content, "EUR", 2, with(allCredits, func(o *Options) {
-			file, o.Accept = o.File, []string{aboutStatus}
+			file = o.File
+			if strings.Contains(content, "failed") {
+				o.Accept = []string{aboutStatus}
+			}
 			o.Confirm = func(context.Context) error { return declined }
 		}))
 		_, noState := os.Stat(file + ".import")
@@ -73,9 +77,9 @@ func TestADoubtIsConfirmedBeforeAnythingIsSent(t *testing.T) {
 func TestPricesGetTheCheckOfUnits(t *testing.T) {
 	inCents := func(o *Options) { o.PriceUnit = "0.01" }
 	for _, c := range []struct {
-		prices       [2]string
-		flags        func(*Options)
-		sum, warning string
+		prices     [2]string
+		flags      func(*Options)
+		sum, doubt string
 	}{
 		{[2]string{"1000,USD", "450,USD"}, with(), "1450.00 USD", "If it means 10.00, give --price-unit 0.01"},
 		{[2]string{"1000.0,USD", "450.0,USD"}, with(), "1450.00 USD", "give --price-unit 0.01"},
@@ -86,16 +90,12 @@ func TestPricesGetTheCheckOfUnits(t *testing.T) {
 	} {
 		var summary *Summary
 		content := "id,account,amount,price,ccy\n1,a,1000," + c.prices[0] + "\n2,b,2500," + c.prices[1] + "\n"
-		_, _, err := balances(t, content, "credits", 0, with(allCredits, c.flags, func(o *Options) {
+		_, _, err := balancesAsGiven(t, content, "credits", 0, with(allCredits, c.flags, func(o *Options) {
 			o.Price, o.PriceCurrency, o.DryRun = "price", "ccy", true
 			o.OnSummary = func(s *Summary) { summary = s }
 		}))
-		if err != nil {
-			t.Fatal(err)
-		}
-		text := summary.Text()
-		warnsOfPrice := strings.Contains(strings.Join(summary.Warnings, ""), "price")
-		if !strings.Contains(text, "with a price, "+c.sum+" in all") || !strings.Contains(text, c.warning) || warnsOfPrice != (c.warning != "") {
+		text := fmt.Sprintln(summary.Text(), err)
+		if !strings.Contains(text, "with a price, "+c.sum+" in all") || !strings.Contains(text, c.doubt) || (err != nil) != (c.doubt != "") {
 			t.Errorf("%v:\n%s", c.prices, text)
 		}
 	}

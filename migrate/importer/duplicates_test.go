@@ -26,6 +26,7 @@ func runSteps(t *testing.T, store *fakeStore, flags func(*Options), steps []step
 		if options.Floor = "-1000"; s.flags != nil {
 			s.flags(&options)
 		}
+		notInCents(&options)
 		report, err := Run(t.Context(), store, options)
 		said := ""
 		switch {

@@ -18,9 +18,19 @@ const (
 	aboutFees     = "fees"
 	aboutTerms    = "terms"
 	aboutDebts    = "debts"
+	aboutUnit     = "unit"
+	aboutRepeats  = "repeats"
+	aboutLastLine = "last-line"
+	aboutExpired  = "expired"
+	aboutOrder    = "order"
+	aboutNames    = "names"
 )
 
-var evidenceTopics = []string{aboutCurrency, aboutKind, aboutStatus, aboutBalance, aboutFees, aboutTerms, aboutDebts}
+// Topics are the values that Mapping.Accept can have.
+var Topics = []string{
+	aboutCurrency, aboutKind, aboutStatus, aboutBalance, aboutFees, aboutTerms, aboutDebts, aboutUnit, aboutRepeats, aboutLastLine,
+	aboutExpired, aboutOrder, aboutNames,
+}
 
 // evidence is something in a file that contradicts the way in which it is read, such as a column
 // that names another currency than the ledger's. It stops the import, unless the mapping accepts
@@ -72,12 +82,27 @@ func (p *plan) report(e evidence, accepted []string) {
 	case slices.Contains(accepted, e.topic):
 		p.summary.remind("%s (accepted)", e.finding)
 	case e.onlyWarns:
-		p.summary.warn("%s. %s", e.finding, e.advice)
+		p.summary.warn("%s", e.text())
 	case e.unless == "":
-		p.stop(e.finding + ". " + e.advice)
+		p.stop(e.text())
 	default:
-		p.stop(fmt.Sprintf("%s. %s. If %s, --accept %s imports the file anyway", e.finding, e.advice, e.unless, e.topic))
+		p.stop(fmt.Sprintf("%s. If %s, --accept %s imports the file anyway", e.text(), e.unless, e.topic))
 	}
+}
+
+func (e evidence) text() string { return strings.TrimSuffix(e.finding+". "+e.advice, ". ") }
+
+// unitEvidence returns the doubt about the unit of some numbers. If they are whole, the doubt names
+// the flag for each reading.
+func unitEvidence(check *cells.UnitCheck, units cells.Units, scale uint32, asset string) []evidence {
+	e := evidence{topic: aboutUnit, finding: check.Warning(units, scale, asset)}
+	if e.finding == "" {
+		return nil
+	}
+	if check.HasDecimals(scale, asset) {
+		e.unless = "it is read correctly"
+	}
+	return []evidence{e}
 }
 
 // tally counts the rows that have something in common, and keeps the first as an example.

@@ -15,12 +15,14 @@ var takenBack = cells.SetOf("reversed, returned, refunded, erstattet")
 // maxMovements limits the memory of a statusDetector.
 const maxMovements = 1 << 13
 
-// statusDetector adds up the rows of each status. A status that is unpaid stops the import, and one
-// that is unclear causes a warning.
+// statusDetector adds up the rows of each status. A status that is unpaid stops the import. So
+// does one that is unknown, if it is likely to be about the money. Other remarks cause a warning.
 type statusDetector struct {
 	columns []*statusColumn
 	// settled counts the rows without an unpaid status by their amountKey, as far as there is room.
 	settled map[string]int
+	// isList means that the rows are balances, whose statuses are those of customers.
+	isList bool
 }
 
 type statusColumn struct {
@@ -29,6 +31,11 @@ type statusColumn struct {
 	meaning  func(cell string) cells.Meaning
 	// ofPlans means that the rows are plans, and cancels that the column says whether they renew.
 	ofPlans, cancels bool
+	// lastPeriod has the rules that give some of the column's values their meaning.
+	lastPeriod []leaveOut
+	// hasKnown means that a cell has a known value. A column without one may be about something
+	// else, as "State" in an address is.
+	hasKnown bool
 	// rows and values have the rows of each meaning, and their first values as they are written.
 	rows   [cells.Unpaid + 1]tally
 	values [cells.Unpaid + 1][]string
@@ -41,19 +48,24 @@ type statusColumn struct {
 }
 
 func newStatusDetector(r *reading, summary *Summary) *statusDetector {
-	d := &statusDetector{settled: map[string]int{}}
+	d := &statusDetector{settled: map[string]int{}, isList: r.isList || r.readsBalances()}
+	notStatuses := append([]int{r.id, r.account, r.kind, r.time, r.expires}, r.plans.all()...)
 	for position, name := range r.table.Header() {
 		meaning, mixed := cells.StatusColumn(name)
 		cancellation := cells.CancellationColumn(name)
 		cancels := r.readsPlans() && cancellation != nil
-		if cancels {
+		switch {
+		case cancels:
 			meaning, mixed = cancellation, true
+		case slices.Contains(r.marks.statuses, position) && !mixed:
+			meaning = cells.PlanStatus
 		}
-		if meaning != nil && position != r.kind && position != r.time && position != r.expires && !r.isAmount(position) {
+		if meaning != nil && !slices.Contains(notStatuses, position) && !r.isAmount(position) {
 			sums := &StatusSums{Column: name, mixed: mixed}
 			summary.Statuses = append(summary.Statuses, sums)
 			d.columns = append(d.columns, &statusColumn{
 				StatusSums: sums, position: position, meaning: meaning, ofPlans: r.readsPlans(), cancels: cancels, reversals: map[string]int{},
+				lastPeriod: slices.DeleteFunc(slices.Clone(r.marks.lastPeriod), func(rule leaveOut) bool { return rule.column != position }),
 			})
 		}
 	}
@@ -65,7 +77,10 @@ func (d *statusDetector) see(row []string, parsed *row) {
 	statuses := make([]byte, len(d.columns))
 	for i, column := range d.columns {
 		text := cell(row, column.position)
-		meaning := column.see(text, parsed)
+		meaning := cells.Paid
+		if isExplained := parsed.isLastPeriod && column.cancels || matches(column.lastPeriod, row); !isExplained {
+			meaning = column.see(text, parsed)
+		}
 		settled = settled && meaning != cells.Unpaid
 		if column.mixed && meaning != cells.Paid && cells.IsDate(text) {
 			text = anyDate
@@ -84,6 +99,7 @@ func (c *statusColumn) see(text string, parsed *row) cells.Meaning {
 		c.lastMeaning = c.meaning(text)
 	}
 	meaning := c.lastMeaning
+	c.hasKnown = c.hasKnown || text != "" && (meaning == cells.Paid || meaning == cells.Unpaid)
 	if meaning == cells.Paid {
 		return meaning
 	}
@@ -123,44 +139,49 @@ func (d *statusDetector) evidence() (found []evidence) {
 		if !d.allTakenBack(column) {
 			found = append(found, column.evidence(cells.Unpaid, ""))
 		}
-		if column.rows[cells.Unclear].rows > 0 {
-			found = append(found, column.evidence(cells.Unclear, ", which is not known to mean paid"))
+		for _, meaning := range []cells.Meaning{cells.Unknown, cells.Unclear} {
+			if column.rows[meaning].rows == 0 {
+				continue
+			}
+			e := column.evidence(meaning, ", which is not known to mean paid")
+			isAboutMoney := meaning == cells.Unknown && !d.isList && (column.hasKnown || column.mixed)
+			e.onlyWarns = !column.ofPlans && !isAboutMoney
+			found = append(found, e)
 		}
 	}
 	return found
 }
 
-func (c *statusColumn) evidence(meaning cells.Meaning, remark string) evidence {
+// rule returns a flag that names the column's values of one meaning.
+func (c *statusColumn) rule(flag string, meaning cells.Meaning) string {
 	values := c.values[meaning]
-	flags := "--leave-out " + shellQuoted(c.Column+"="+strings.Join(values, ","))
-	if strings.Contains(strings.Join(values, ""), ",") { // such a value needs a flag of its own
-		flags = ""
-		for _, value := range values {
-			flags += " --leave-out " + shellQuoted(c.Column+"="+value)
-		}
+	if !strings.Contains(strings.Join(values, ""), ",") { // such a value needs a flag of its own
+		values = []string{strings.Join(values, ",")}
 	}
-	says := strings.Join(values, ", ")
-	if slices.Contains(values, anyDate) {
+	var flags []string
+	for _, value := range values {
+		flags = append(flags, flag+" "+shellQuoted(c.Column+"="+value))
+	}
+	return strings.Join(flags, " ")
+}
+
+func (c *statusColumn) evidence(meaning cells.Meaning, remark string) evidence {
+	says := strings.Join(c.values[meaning], ", ")
+	if slices.Contains(c.values[meaning], anyDate) {
 		says = c.rows[meaning].text
 	}
-	flags = strings.TrimSpace(flags)
 	finding := fmt.Sprintf("column %q says %.40q on %s", c.Column, says, c.rows[meaning].where())
-	e := evidence{
-		topic:     aboutStatus,
-		finding:   finding + remark,
-		advice:    "If such rows moved no money, leave them out with " + flags,
-		unless:    "they did move money, or if another row takes the money back",
-		onlyWarns: meaning == cells.Unclear,
+	if c.ofPlans {
+		return evidence{
+			topic: aboutStatus, finding: finding + ", but such a plan would renew",
+			advice: fmt.Sprintf("If such plans have ended or are unpaid, leave them out with %s. If they end with their present period, give %s",
+				c.rule("--leave-out", meaning), c.rule("--last-period", meaning)),
+			unless: "they do renew",
+		}
 	}
-	switch {
-	case c.cancels:
-		e.finding = finding + ", but " + plansRenew
-		e.advice = "Keep the rows whose period is paid for, and " + howToEndPlans
-	case c.ofPlans:
-		e.finding += ", and " + plansRenew
-		e.advice = "If such plans have ended or are unpaid, leave them out with " + flags +
-			". If they are paid for but must not renew, " + howToEndPlans
-		e.unless = "their period is paid for"
+	return evidence{
+		topic: aboutStatus, finding: finding + remark,
+		advice: "If such rows moved no money, leave them out with " + c.rule("--leave-out", meaning),
+		unless: "they did move money, or if another row takes the money back",
 	}
-	return e
 }

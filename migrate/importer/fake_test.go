@@ -50,7 +50,8 @@ type fakeStore struct {
 	logTime                  int64
 	checksTime, askedForTime bool
 	// entries of each account, newest last.
-	entries map[string][]*ballastv1.Entry
+	entries       map[string][]*ballastv1.Entry
+	historyBegins time.Time
 }
 
 type answer struct {
@@ -108,6 +109,15 @@ func (s *fakeStore) Time(context.Context) (time.Time, error) {
 	return time.Now(), nil
 }
 
+func (s *fakeStore) HistoryBegins(context.Context) (time.Time, error) { return s.historyBegins, nil }
+
+// expire drops all entries, and forgets their ids.
+func (s *fakeStore) expire() {
+	s.historyBegins = time.Now()
+	clear(s.entries)
+	clear(s.answers)
+}
+
 func (s *fakeStore) AppliedElsewhere(context.Context, *ballastv1.Operation, *ballastv1.Result) bool {
 	return false
 }
@@ -126,6 +136,7 @@ func (s *fakeStore) Accounts(_ context.Context, ids []string) ([]*ballastv1.Acco
 	var found []*ballastv1.Account
 	for _, id := range ids {
 		if a := s.accounts[id]; a != nil {
+			a.Available = a.GetPosted() - a.GetFloor()
 			found = append(found, proto.Clone(a).(*ballastv1.Account))
 		}
 	}

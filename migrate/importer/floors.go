@@ -48,11 +48,13 @@ func (p *projection) add(next *row) (short bool) {
 	return short
 }
 
-// checkFloors finds the accounts that a file would open and then take below their floor. It plans
-// their debts if the mapping accepts debts, and reports the accounts otherwise.
+// checkFloors finds the accounts that a file would take below their floor. It plans their debts if
+// the mapping accepts debts, and reports the accounts otherwise. For existing accounts, see
+// projectExisting.
 func (r *run) checkFloors(ctx context.Context) error {
 	p, accepted := r.plan, slices.Contains(r.Accept, aboutDebts)
-	if r.Balances != nil || p.summary.debits.Sign() == 0 || p.summary.OpensCount == 0 && !accepted {
+	readsExisting := accepted || r.OpeningBalances
+	if r.Balances != nil || p.summary.debits.Sign() == 0 || p.summary.OpensCount == 0 && !readsExisting {
 		return nil
 	}
 	projections := map[string]*projection{}
@@ -68,8 +70,8 @@ func (r *run) checkFloors(ctx context.Context) error {
 		return nil
 	})
 	var booked lines
-	if err == nil && accepted {
-		booked, err = r.resumeDebts(ctx, projections)
+	if err == nil && readsExisting {
+		booked, err = r.projectExisting(ctx, projections, accepted)
 	}
 	if err != nil {
 		return err
@@ -135,13 +137,17 @@ func (d *partDebts) report(p *plan) {
 	}
 }
 
-// reportShort reports accounts that go below their floor. A file that says credit or debit may hold
-// charges that are to be refused, so it gets a warning. Signs and two columns come from a bank or a
-// processor, where the money has moved, so the import stops unless it was given a floor.
+// reportShort reports accounts that go below their floor. A file of movements that says credit or
+// debit may hold charges that are to be refused, so it gets a warning. Any other file has money
+// that has moved, so the import stops unless it was given a floor.
 func (r *run) reportShort(short int, example *projection) {
+	noun := "new account"
+	if r.OpeningBalances && r.plan.summary.OpensCount < r.plan.accounts.count {
+		noun = "account"
+	}
 	e := evidence{
-		topic: aboutDebts, onlyWarns: r.Floor != "" || r.kindColumn(),
-		finding: fmt.Sprintf("%s would go below the floor of %s: %s%s falls to %s", render.Count(short, "new account", "new accounts"),
+		topic: aboutDebts, onlyWarns: r.Floor != "" || r.kindColumn() && !r.OpeningBalances,
+		finding: fmt.Sprintf("%s would go below the floor of %s: %s%s falls to %s", render.Count(short, noun, noun+"s"),
 			amount.Format(example.floor, r.scale), Place(example.shortLine), quoted(example.account),
 			amount.Format(example.shortBalance, r.scale)),
 		advice: "Check in the summary that accounts and directions are right",

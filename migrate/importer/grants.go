@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/internal/limits"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/migrate/cells"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -145,7 +146,7 @@ func (g grantTerms) inWords(zone *time.Location, scale uint32) string {
 	if g.only != "" {
 		text += " only for the codes " + g.only
 	}
-	instant := func(at int64) string { return time.Unix(0, at).In(zone).Format(instantInWords) }
+	instant := func(at int64) string { return inWords(time.Unix(0, at).In(zone)) }
 	if g.starts != 0 {
 		text += " from " + instant(g.starts)
 	}
@@ -186,6 +187,10 @@ var (
 		effective from, not before, activation date, activates at, gültig ab, gültig von`)
 	// These words may stand beside "price" and "rollover" in a file of plans.
 	planTermWords = cells.SetOf("plan, subscription, unit, per, period, month, monthly, amount, max, cap, limit")
+	// Without its intervalNameWords, a column about the length of a period has one of these names.
+	intervalNames      = cells.SetOf("interval, period, every, cycle, frequency")
+	intervalCountNames = cells.SetOf("interval count, interval length, intervals, period count, interval, period, frequency")
+	intervalNameWords  = cells.SetOf("plan, price, billing, recurring, subscription, unit")
 )
 
 // namesTerm reports whether a column's name is a term, apart from a unit or a currency. So
@@ -210,7 +215,7 @@ type termsColumn struct {
 	position int
 	flag     string
 	// counts reports whether a cell would make a difference.
-	counts func(text string) bool
+	counts func(text string, parsed *row) bool
 	tally
 }
 
@@ -227,35 +232,56 @@ func newTermsDetector(r *reading) *termsDetector {
 		return dayErr == nil && dayFirst.After(r.now) || monthErr == nil && monthFirst.After(r.now)
 	}
 	always := func(string) bool { return true }
+	add := func(position int, flag string, counts func(text string) bool) {
+		d.columns = append(d.columns, termsColumn{position: position, flag: flag, counts: func(text string, _ *row) bool { return counts(text) }})
+	}
 	for position, header := range r.table.Header() {
 		words := cells.Words(header)
 		others := slices.DeleteFunc(slices.Clone(words), endWords.Has)
 		switch name := strings.Join(words, " "); {
 		case slices.Contains(r.inUse, position):
 		case r.expires < 0 && len(others) < len(words) && (len(others) == 0 || endNameWords.HasAll(others)):
-			d.columns = append(d.columns, termsColumn{position: position, flag: "--expires", counts: isDate})
+			add(position, "--expires", isDate)
 		case r.starts < 0 && startNames.Has(name):
-			d.columns = append(d.columns, termsColumn{position: position, flag: "--starts", counts: isFuture})
+			add(position, "--starts", isFuture)
 		case r.only < 0 && name == "only":
-			d.columns = append(d.columns, termsColumn{position: position, flag: "--only", counts: always})
+			add(position, "--only", always)
 		case !r.readsGrants():
 		case r.free < 0 && (name == "free" || name == "is free"):
-			d.columns = append(d.columns, termsColumn{position: position, flag: "--free", counts: saysFree.Has})
+			add(position, "--free", saysFree.Has)
 		case r.priority < 0 && name == "priority":
-			d.columns = append(d.columns, termsColumn{position: position, flag: "--priority", counts: always})
+			add(position, "--priority", always)
 		case r.readsPlans() && r.plans.rollover < 0 && r.namesTerm(header, "rollover"):
-			d.columns = append(d.columns, termsColumn{position: position, flag: "--rollover", counts: hasAmount})
+			add(position, "--rollover", hasAmount)
 		case r.price < 0 && r.namesTerm(header, "price"):
-			d.columns = append(d.columns, termsColumn{position: position, flag: "--price", counts: always})
+			add(position, "--price", always)
+		case r.readsPlans():
+			d.addInterval(position, strings.Join(slices.DeleteFunc(words, intervalNameWords.Has), " "))
 		}
 	}
 	return d
 }
 
+// addInterval examines a column if its name says that it has the length of a plan's periods, or
+// their number of intervals. Some names are used for both.
+func (d *termsDetector) addInterval(position int, name string) {
+	if intervalNames.Has(name) && d.plans.every < 0 {
+		d.columns = append(d.columns, termsColumn{position: position, flag: "--every", counts: func(text string, _ *row) bool {
+			return opinfo.CheckEvery(periodIn(text)) == nil && periodIn(text) != periodIn(d.EveryIs)
+		}})
+	}
+	if intervalCountNames.Has(name) && d.plans.everyCount < 0 {
+		d.columns = append(d.columns, termsColumn{position: position, flag: "--every-count", counts: func(text string, parsed *row) bool {
+			count, err := strconv.ParseInt(cells.Whole(text), 10, 16)
+			return err == nil && count > 1 && !strings.HasPrefix(parsed.every, strconv.FormatInt(count, 10))
+		}})
+	}
+}
+
 func (d *termsDetector) see(row []string, parsed *row) {
 	for i := range d.columns {
 		column := &d.columns[i]
-		if text := optionalCell(row, column.position); parsed.credit && text != "" && column.counts(strings.ToLower(text)) {
+		if text := optionalCell(row, column.position); parsed.credit && text != "" && column.counts(strings.ToLower(text), parsed) {
 			column.add(parsed, text)
 		}
 	}
@@ -266,7 +292,7 @@ func (d *termsDetector) advice(flag, column string) string {
 	case !d.readsPlans():
 		return fmt.Sprintf("If such credits are grants with these terms, give %s %s", flag, shellQuoted(column))
 	case flag == "--expires":
-		return "A plan has no expiry, and " + plansRenew + ". To stop that, give --accept terms, and " + howToEndPlans
+		return "If such plans end with their present period, give --last-period " + shellQuoted(column+"="+anyDate)
 	case flag == "--starts":
 		return "Set a plan that has not begun with ballast allowance set --from, and remove its row"
 	}

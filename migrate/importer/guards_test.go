@@ -63,7 +63,7 @@ func TestNothingIsDroppedSilently(t *testing.T) {
 		{calls, with(), `line 4: is not CSV: bare " in non-quoted-field; put a field that has quotes in quotes`},
 		{"id,caller,account,amount\n1,x \"y,z\",a,45\n", with(), "line 2: is not CSV"},
 		{"id,account,amount,note\n1,a,45,\"cut o", with(), "line 2: is not CSV"},
-		{"id,account,amount\n1,a,125.00\n2,b,12", with(), "warning: line 3 has no line end"},
+		{"id,account,amount\n1,a,125.00\n2,b,12", with(), "may be cut off: line 3 has no line end"},
 		{"id,account,amount\n1,a,5\n# whole: accounts, 3 rows, index 9, sequence 4\n", with(), "warning: this export lacks 2 of the rows"},
 		{"id,account,amount,at\n1,a,5,1773478800123\n", timed, "14 March 2026: a gets"},
 		{"id,account,amount,at\n1,a,5,\"Sun, 15 Mar 2026 00:30:00 +0100 (CET)\"\n", timed, "14 March 2026: a gets"},

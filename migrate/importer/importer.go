@@ -53,6 +53,9 @@ type Store interface {
 	// Statement reads a page of an account's entries with sequence numbers below before, newest
 	// first. next is the value of before for the next page; 0 if there is none.
 	Statement(ctx context.Context, account string, before uint64) (entries []*ballastv1.Entry, next uint64, err error)
+	// HistoryBegins returns when the history that is kept begins, or the zero time if none has
+	// expired.
+	HistoryBegins(ctx context.Context) (time.Time, error)
 	// AccountIDs lists the ids of a ledger's accounts.
 	AccountIDs(ctx context.Context, ledger string) iter.Seq2[string, error]
 	// Ledgers reads all ledgers.
@@ -359,6 +362,12 @@ func (r *run) prepare(ctx context.Context, in *table.Table) error {
 	if err := r.checkOpeningBalance(ctx); err != nil {
 		return err
 	}
+	if err := r.checkExpiredHistory(ctx); err != nil {
+		return err
+	}
+	if err := r.checkOrderOfDebts(ctx); err != nil {
+		return err
+	}
 	if len(r.plan.stops) == 0 { // advice about floors would be wrong for a file that is misread
 		if err := r.checkFloors(ctx); err != nil {
 			return err
@@ -422,7 +431,7 @@ func (r *run) checkFile(ctx context.Context, in *table.Table) (err error) {
 	if err := r.checkNewNumbers(ctx); err != nil {
 		return err
 	}
-	if err := r.warnAboutSeveralRows(); err != nil {
+	if err := r.checkRepeatedRows(); err != nil {
 		return err
 	}
 	return r.compareNames(ctx)

@@ -73,12 +73,14 @@ type listComparison struct {
 	booked   lines // the rows that have an entry
 }
 
+// readsBalances reports whether the column of the amounts has the name of a balance.
+func (m Mapping) readsBalances() bool { return !m.twoColumns() && balanceLabels.Has(phrase(m.Amount)) }
+
 // readEarlierLists compares the file with earlier lists, if the file is a list.
 func (r *run) readEarlierLists(ctx context.Context) (*listComparison, error) {
 	c := &listComparison{run: r, balances: map[listKey]*listedBalance{}}
-	isList := r.OpeningBalances || balanceLabels.Has(phrase(r.Amount))
-	if !isList || r.LabelsOnly || r.readsPlans() || r.Balances != nil || r.newest == 0 { // the cluster refuses a second plan
-		return c, nil
+	if !r.OpeningBalances && !r.readsBalances() || r.LabelsOnly || r.readsPlans() || r.Balances != nil || r.newest == 0 {
+		return c, nil // also for plans, because the cluster refuses a second one
 	}
 	entries := newKeys(r.seed)
 	defer entries.close()
@@ -202,11 +204,9 @@ func (c *listComparison) check() error {
 	if err != nil || isRepeat { // a row of 0 has no entry that could show this
 		return err
 	}
-	stops := false
 	for _, key := range c.inOrderOfLines() {
-		if b := c.balances[key]; b.differs() {
+		if c.balances[key].differs() {
 			c.show(key)
-			stops = stops || b.origin == markedList || c.OpeningBalances && (b.origin == likelyList || b.expired)
 		}
 	}
 	if differing := c.plan.summary.Changed; differing > 0 {
@@ -216,8 +216,7 @@ func (c *listComparison) check() error {
 			advice: "An import only adds. If this file is a newer list, correct those accounts with ballast reverse, ballast credit " +
 				"--opening-balance or ballast grant create --opening-balance, and import only the other rows, with --opening-balances. " +
 				"ballast reconcile also finds the accounts that the list omits",
-			unless:    "these amounts are to be added to the earlier ones",
-			onlyWarns: !stops,
+			unless: "these amounts are to be added to the earlier ones",
 		}, c.Accept)
 	}
 	return nil
@@ -255,21 +254,45 @@ func (c *listComparison) show(key listKey) {
 	}
 }
 
-// warnAboutSeveralRows warns if a list has an account twice, and no times or terms explain that.
-func (r *run) warnAboutSeveralRows() error {
-	if !r.OpeningBalances || r.readsGrants() || r.plan.layout.timed {
+// checkRepeatedRows stops the import if a list has two balances for an account, or a grant twice.
+// With times, a file of opening balances may be a history of movements.
+func (r *run) checkRepeatedRows() error {
+	p := r.plan
+	if !r.readsBalances() && (!r.OpeningBalances || p.layout.timed) {
 		return nil
 	}
-	var several tally
-	err := r.plan.accounts.each(func(a account) error {
-		if a.rows > 1 {
-			several.add(&row{line: a.line}, a.name)
+	cash := newKeys(r.seed)
+	defer cash.close()
+	err := p.spool.each(false, func(next *row) error {
+		if next.isGrant || p.badLines.has(next.line) {
+			return nil
 		}
+		return cash.add(next.account, next.line)
+	})
+	if err != nil {
+		return err
+	}
+	var again lines
+	err = cash.repeated(func(_, line, _ int) error {
+		again.add(line)
 		return nil
 	})
-	if several.rows > 0 {
-		r.plan.summary.warn("%s several opening balances in this file, which are added up, such as %q on line %d",
-			render.Count(several.rows, "account has", "accounts have"), several.text, several.line)
+	repeated := p.repeatedGrants
+	if err == nil && len(again) > 0 {
+		err = p.spool.each(false, func(next *row) error {
+			if again.has(next.line) {
+				repeated.add(next, next.account)
+			}
+			return nil
+		})
+	}
+	if repeated.rows > 0 {
+		p.report(evidence{
+			topic:   aboutRepeats,
+			finding: fmt.Sprintf("the list has account %q more than once (%s), and its balances would be added up", repeated.text, repeated.where()),
+			advice:  "Remove the rows that are copies or out of date",
+			unless:  "all rows count",
+		}, r.Accept)
 	}
 	return err
 }

@@ -100,8 +100,7 @@ type Mapping struct {
 	// Hint is shown if a file lacks a column. It says how to export the file.
 	Hint string `toml:"hint,omitempty"`
 
-	// Accept are the topics of evidence that does not stop the import: currency, kind, status,
-	// balance, fees, terms and debts.
+	// Accept are the Topics of evidence that does not stop the import.
 	Accept []string `toml:"accept,omitempty"`
 	// Duplicates says what to do with rows that may have been imported under another id: skip or
 	// import. If it is empty, they stop the import.
@@ -223,6 +222,9 @@ func (m Mapping) columns() (names []string) {
 	for name := range m.LeaveOut {
 		add(true, name)
 	}
+	for name := range m.LastPeriod {
+		add(true, name)
+	}
 	return names
 }
 
@@ -275,8 +277,8 @@ func (m Mapping) check() error {
 			"recognised by that id"}
 	}
 	for _, topic := range m.Accept {
-		if !slices.Contains(evidenceTopics, topic) {
-			return &UsageError{Problem: fmt.Sprintf("--accept %s: it must be one of %s", topic, strings.Join(evidenceTopics, ", "))}
+		if !slices.Contains(Topics, topic) {
+			return &UsageError{Problem: fmt.Sprintf("--accept %s: it must be one of %s", topic, strings.Join(Topics, ", "))}
 		}
 	}
 	if _, err := m.zone(); err != nil {

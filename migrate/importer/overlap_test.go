@@ -22,7 +22,7 @@ func daily(t *testing.T, options *Options) (*fakeStore, func(content string) err
 
 func TestTotalOfAGrownFileIsRefused(t *testing.T) {
 	options := optionsFor("")
-	options.Mapping = Mapping{Account: "account", Amount: "amount", KindIs: "credit", Total: true}
+	options.Mapping = Mapping{Account: "account", Amount: "amount", KindIs: "credit", Total: true, MajorUnits: true}
 	store, load := daily(t, &options)
 	for _, c := range []struct {
 		rows, prefix string
@@ -45,16 +45,13 @@ func TestTotalOfAGrownFileIsRefused(t *testing.T) {
 }
 
 func TestDuplicatesUnderTheSameFileName(t *testing.T) {
-	options, text := optionsFor(""), ""
-	options.OnSummary = func(s *Summary) { text = s.Text() }
+	options := optionsFor("")
 	_, load := daily(t, &options)
-	for _, id := range []string{"1", "2"} {
-		if err := load(header + id + ",a,1993-01-01,credit,5,\n"); err != nil {
-			t.Fatal(err)
-		}
+	if err := load(header + "1,a,1993-01-01,credit,5.00,\n"); err != nil {
+		t.Fatal(err)
 	}
-	if !strings.Contains(text, "possible duplicates") {
-		t.Error(text)
+	if err := load(header + "2,a,1993-01-01,credit,5.00,\n"); err == nil || !strings.Contains(err.Error(), "possible duplicates") {
+		t.Error(err)
 	}
 }
 

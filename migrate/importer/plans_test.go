@@ -15,35 +15,84 @@ func saidOfPlan(t *testing.T, column, cell string, flags ...func(*Options)) stri
 	}, with(flags...)))
 }
 
-func TestACancelledPlanIsSaidToRenew(t *testing.T) {
-	for column, cells := range map[string]struct{ cancelled, running string }{
-		"cancel_at_period_end": {"true", "false"},
-		"cancelAtPeriodEnd":    {"t", "f"},
-		"cancel_at":            {"1800439200", "NULL"},
-		"canceled_at":          {"2027-01-02", ""},
-		"is_cancelled":         {"1", "0"},
-		"auto_renew":           {"false", "true"},
+func TestACancellationEndsAPlanOrStopsTheImport(t *testing.T) {
+	const ends, renews = "1 row with a plan that ends with its period", ""
+	for _, c := range []struct{ column, cell, want string }{
+		{"cancel_at_period_end", "true", ends},
+		{"Cancel At Period End", "1.0", ends},
+		{"cancelAtPeriodEnd", "f", renews},
+		{"cancel_at", "4072550400", ends},
+		{"Canceled At (UTC)", "2099-01-19 23:59:59", ends},
+		{"cancel_at", "NULL", renews},
+		{"cancel_at", "2099-02-20", "--last-period 'cancel_at=any-date'"},
+		{"canceled_at", "2027-01-02", "--leave-out 'canceled_at=any-date'"},
+		{"Ended At (UTC)", "2027-01-02", "--leave-out 'Ended At (UTC)=any-date'"},
+		{"is_cancelled", "1", "--last-period 'is_cancelled=1'"},
+		{"old_cancel_at_period_end", "t", "--last-period 'old_cancel_at_period_end=t'"},
+		{"auto_renew", "false", "--last-period 'auto_renew=false'"},
+		{"auto_renew", "true", renews},
+		{"can_cancel", "true", renews},
+		{"Cancellation Reason", "too expensive", renews},
+		{"status", "canceled", "--last-period 'status=canceled'"},
+		{"stripe_status", "non_renewing", "--last-period 'stripe_status=non_renewing'"},
+		{"status", "active", renews},
+		{"expires_at", "2099-01-20", "--last-period 'expires_at=any-date'"},
 	} {
-		text := saidOfPlan(t, column, cells.cancelled)
-		if !strings.Contains(text, "on line 2, but every imported plan renews") || !strings.Contains(text, "ACCOUNT --off") ||
-			strings.Contains(text, "--leave-out") || strings.Contains(text, "nothing was sent") {
-			t.Errorf("%s:\n%s", column, text)
+		text := saidOfPlan(t, c.column, c.cell)
+		stops := strings.HasPrefix(c.want, "--")
+		if !strings.Contains(text, c.want) || strings.Contains(text, "nothing was sent") != stops || strings.Contains(text, "warning") ||
+			strings.Contains(text, ends) != (c.want == ends) {
+			t.Errorf("%v:\n%s", c, text)
 		}
-		if text := saidOfPlan(t, column, cells.running); strings.Contains(text, plansRenew) {
-			t.Errorf("%s of a running plan:\n%s", column, text)
+		if !stops {
+			continue
+		}
+		text = saidOfPlan(t, c.column, c.cell, func(o *Options) { o.LastPeriod = map[string][]string{c.column: {c.cell}} })
+		if !strings.Contains(text, ends) || strings.Contains(text, "nothing was sent") {
+			t.Errorf("%v with --last-period:\n%s", c, text)
 		}
 	}
-	for _, c := range [][2]string{{"status", "canceled"}, {"status", "non_renewing"}, {"expires_at", "2099-01-20"}} {
-		if text := saidOfPlan(t, c[0], c[1]); !strings.Contains(text, plansRenew) || !strings.Contains(text, "ACCOUNT --off") {
-			t.Errorf("%s:\n%s", c, text)
-		}
-	}
-	accepted := saidOfPlan(t, "status", "canceled", func(o *Options) { o.Accept = []string{aboutStatus} })
-	if !strings.Contains(accepted, plansRenew+" (accepted)") {
-		t.Error(accepted)
-	}
-	if text := said(t, "id,account,amount,cancel_at_period_end\n1,a,5.00,true\n", "USD", with()); strings.Contains(text, "warning") {
+	if text := said(t, "id,account,amount,cancel_at_period_end\n1,a,5.00,true\n", "USD", with()); strings.Contains(text, "period") {
 		t.Errorf("cash does not renew:\n%s", text)
+	}
+}
+
+func TestATrialStartsItsPlanWhenItEnds(t *testing.T) {
+	const trial = "the rest of a trial for a plan of 10.00 every month"
+	for _, c := range []struct{ column, cell, want string }{
+		{"Status", "trialing", trial},
+		{"Trial End (UTC)", "2099-01-20 00:00", trial},
+		{"trial_ends_at", "2026-10-20", "the rest of a plan"},
+		{"trial_ends_at", "2099-02-20", "its trial ends on 20 February 2099"},
+	} {
+		if text := saidOfPlan(t, c.column, c.cell); !strings.Contains(text, c.want) || strings.Contains(text, "warning") {
+			t.Errorf("%v:\n%s", c, text)
+		}
+	}
+}
+
+func TestAPeriodOfSeveralIntervalsNeedsItsCount(t *testing.T) {
+	counted := func(o *Options) { o.EveryCount = "interval_count" }
+	for _, c := range []struct {
+		column, cell string
+		flags        func(*Options)
+		want         string
+	}{
+		{"interval_count", "3", with(), "give --every-count 'interval_count'"},
+		{"interval_count", "3", counted, "every 3months"},
+		{"interval_count", "1", with(), "<nil>"},
+		{"interval_count", "3", func(o *Options) { o.EveryIs = "3months" }, "<nil>"},
+		{"interval_count", "0", counted, "it must be a whole number from 1"},
+		{"interval_count", "24", counted, `period "24months", expected`},
+		{"billing_interval", "yearly", with(), "give --every 'billing_interval'"},
+		{"billing_interval", "monthly", with(), "<nil>"},
+		{"current_period_start", "2098-07-20", with(), "would have renewed on 20 August 2098"},
+		{"current_period_start", "2099-01-10", with(), "<nil>"},
+		{"trial_period_start", "2098-07-20", with(), "<nil>"},
+	} {
+		if text := saidOfPlan(t, c.column, c.cell, c.flags); !strings.Contains(text, c.want) {
+			t.Errorf("%s %s: want %q in:\n%s", c.column, c.cell, c.want, text)
+		}
 	}
 }
 
@@ -66,7 +115,7 @@ func TestAPeriodCanBeAnAdjective(t *testing.T) {
 		"yearly": "every year", "annual": "every year",
 		"biweekly": `period "biweekly", expected`,
 	} {
-		if text := saidOfPlan(t, "interval", word, func(o *Options) { o.Every = "interval" }); !strings.Contains(text, want) {
+		if text := saidOfPlan(t, "interval", word, func(o *Options) { o.Every, o.From = "interval", "ends" }); !strings.Contains(text, want) {
 			t.Errorf("%s:\n%s", word, text)
 		}
 	}

@@ -62,15 +62,15 @@ func (m Mapping) priceUnits() cells.Units {
 	return units
 }
 
-// priceWarning says how the prices are read, or returns "" if their unit is not in doubt.
-func (r *reading) priceWarning() string {
+// priceEvidence returns the first doubt about the unit of the prices.
+func (r *reading) priceEvidence() []evidence {
 	for _, currency := range slices.Sorted(maps.Keys(r.priceChecks)) {
-		warning := r.priceChecks[currency].Warning(r.priceUnits(), activity.ScaleOf(currency, r.scale), cmp.Or(currency, r.asset))
-		if warning != "" {
-			return warning
+		found := unitEvidence(r.priceChecks[currency], r.priceUnits(), activity.ScaleOf(currency, r.scale), cmp.Or(currency, r.asset))
+		if found != nil {
+			return found
 		}
 	}
-	return ""
+	return nil
 }
 
 func (s *Summary) addPrice(next *row) {

@@ -39,6 +39,7 @@ type reading struct {
 	only, starts                                           int
 
 	plans                            planPositions
+	marks                            planMarks
 	export                           exportColumns
 	entry                            entryColumns
 	labels                           []int // of Mapping.labelColumns
@@ -143,8 +144,10 @@ func (r *reading) findColumns(ctx context.Context) error {
 	r.price, r.priceCurrency = find(true, r.Price), find(true, r.PriceCurrency)
 	r.plans = planPositions{
 		left: find(true, r.Left), periodEnds: find(true, r.PeriodEnds), from: find(true, r.From), every: find(true, r.Every),
+		periodStarts: find(true, r.PeriodStarts), everyCount: find(true, r.EveryCount),
 		rollover: find(true, r.Rollover), name: find(true, r.PlanName),
 	}
+	r.marks = r.findPlanMarks()
 	r.export, r.entry = r.findExportColumns(), r.findEntryColumns()
 	r.labels = r.positions(r.labelColumns())
 	r.idWithout = r.positions(append([]string{r.Expect}, r.IDWithout...))
@@ -157,7 +160,7 @@ func (r *reading) findColumns(ctx context.Context) error {
 		r.expires, r.free, r.priority, r.code, r.price, r.priceCurrency, r.only, r.starts,
 	}
 	r.inUse = append(r.inUse, r.plans.all()...)
-	for _, rule := range r.leaveOut {
+	for _, rule := range slices.Concat(r.leaveOut, r.marks.lastPeriod) {
 		r.inUse = append(r.inUse, rule.column)
 	}
 	return nil
@@ -224,7 +227,7 @@ func (r *reading) decideFormats(ctx context.Context) error {
 			}
 		}
 		r.seeDebit(line)
-		for _, column := range []int{r.time, r.expires, r.starts, r.plans.from, r.plans.periodEnds} {
+		for _, column := range []int{r.time, r.expires, r.starts, r.plans.from, r.plans.periodStarts, r.plans.periodEnds} {
 			if column >= 0 {
 				r.dates.See(line.Cells[column], line.Line)
 			}

@@ -89,7 +89,7 @@ func (r *Report) Clean() bool {
 func (r *Report) RetryAdvice() string {
 	how := ""
 	if r.RefusedReasons["insufficient_funds"] > 0 {
-		how = " (ballast account set ACCOUNT --floor -100 lets an account go below 0)"
+		how = " (if the debts are real, --accept debts books such rows under new ids: see docs/guides/import.md#debts)"
 	}
 	if !r.transient {
 		return ""
@@ -182,7 +182,7 @@ func (r *run) recordRefusal(ctx context.Context, next *row, result *ballastv1.Re
 	needsNewID := isCausedByRow(result.GetCode())
 	r.report.needsNewID = r.report.needsNewID || needsNewID
 	r.report.transient = r.report.transient || !needsNewID && opinfo.OfCode(result.GetCode()).Transient()
-	detail := r.detail(result)
+	detail := r.detail(next, result)
 	if len(r.report.RefusedRows) < maxListed && r.isRepeat(ctx, next, result) {
 		detail = "it was already applied in another system, before the balances were moved here"
 	}
@@ -213,11 +213,14 @@ func reason(result *ballastv1.Result) string {
 	return opinfo.CodeName(result.GetCode())
 }
 
-func (r *run) detail(result *ballastv1.Result) string {
+func (r *run) detail(next *row, result *ballastv1.Result) string {
 	if opinfo.OfCode(result.GetCode()).ComparesAmounts() {
 		return (&refusal.Refused{Result: result, Scale: r.scale}).Amounts()
 	}
 	advice := strings.TrimPrefix(r.advice(result.GetCode()), "; ")
+	if next.isPlan() && result.GetCode() == ballastv1.ResultCode_RESULT_CODE_CONFLICTING_TERMS {
+		advice = next.explainDates(time.Unix(0, r.issuedAt).In(r.plan.zone))
+	}
 	if isIDUsed := !r.DryRun || result.GetReplayed(); isIDUsed && isCausedByRow(result.GetCode()) {
 		advice += ". The corrected row needs a new id"
 	}

@@ -18,6 +18,15 @@ import (
 // balances imports a file into an empty ledger and gives what each account has.
 func balances(t *testing.T, content, asset string, scale uint32, change func(*Options)) (string, *Report, error) {
 	t.Helper()
+	return balancesAsGiven(t, content, asset, scale, with(change, notInCents))
+}
+
+// notInCents settles the doubt about whole amounts, unless another flag names their unit.
+func notInCents(o *Options) { o.MajorUnits = o.MajorUnits || o.Unit == "" && !o.MinorUnits }
+
+// balancesAsGiven is like balances, but leaves the unit to change.
+func balancesAsGiven(t *testing.T, content, asset string, scale uint32, change func(*Options)) (string, *Report, error) {
+	t.Helper()
 	store := newFakeStore()
 	store.ledgers = append(store.ledgers, &ballastv1.Ledger{Name: "main", Asset: asset, Scale: scale})
 	options := Options{
@@ -123,7 +132,7 @@ func TestFilesAsPeopleWriteThem(t *testing.T) {
 func TestAsksHowLowNewAccountsMayGo(t *testing.T) {
 	store := newFakeStore()
 	options := optionsFor(writeFile(t, "id,account,amount\n1,a,5.00\n2,b,-6.19\n3,c,-20.00\n"))
-	options.Mapping = Mapping{ID: "id", Account: "account", Amount: "amount", Signed: true}
+	options.Mapping = Mapping{ID: "id", Account: "account", Amount: "amount", Signed: true, MajorUnits: true}
 	var usage *UsageError
 	if _, err := Run(t.Context(), store, options); !errors.As(err, &usage) || len(store.order) > 0 ||
 		!strings.Contains(err.Error(), "2 new accounts would go below the floor of 0.00: line 3: "+
@@ -142,7 +151,7 @@ func TestFindsADebtorAtTheEndOfALongList(t *testing.T) {
 		list = fmt.Appendf(list, "c%d,1\n", i)
 	}
 	options := optionsFor(writeFile(t, string(list)+"debtor,-1\n"))
-	options.Mapping = Mapping{ID: "account", Account: "account", Amount: "amount", Signed: true}
+	options.Mapping = Mapping{ID: "account", Account: "account", Amount: "amount", Signed: true, MajorUnits: true}
 	if _, err := Run(t.Context(), newFakeStore(), options); err == nil || !strings.Contains(err.Error(), "debtor falls to -1.00") {
 		t.Error(err)
 	}
@@ -158,7 +167,7 @@ func TestDryRun(t *testing.T) {
 	path = writeFile(t, header+"9,0012345678,1993-01-01,credit,119.00,\n2,12345678,1993-02-02,debit,20.00,\n3,bob,1993-02-02,credit,0,\n4,"+
 		"José,,credit,1,\n")
 	options := optionsFor(path)
-	options.DryRun = true
+	options.DryRun, options.Accept, options.Duplicates = true, []string{aboutNames}, importDuplicates
 	var text string
 	options.OnSummary = func(s *Summary) { text = s.Text() }
 	effects := len(store.order)
@@ -170,8 +179,8 @@ func TestDryRun(t *testing.T) {
 		"line 2: 1 January 1993: 0012345678 gets 119.00 CZK", "line 3: 2 February 1993: 12345678 pays 20.00 CZK",
 		"in 120.00, out 20.00, largest 119.00 (line 2); 1 January 1993 to 2 February 1993",
 		"1 row of 0", "opens 3 accounts: 12345678, José, bob",
-		`line 2 has account "0012345678" and line 3 has "12345678": are they the same?`,
-		`line 5 would open account "José", but there is "jose": are they the same?`,
+		`line 2 has account "0012345678" and line 3 has "12345678"`,
+		`line 5 would open account "José", but there is "jose"`,
 		"possible duplicates: 1 row, the first on line 2, with the account, amount and time of an entry",
 	} {
 		if !strings.Contains(text, want) {

@@ -79,7 +79,7 @@ func (r *run) sender(ctx context.Context, queue <-chan row, limiter *rateLimiter
 		if err != nil {
 			return err
 		}
-		err = r.recogniseRepeats(ctx, batch, results)
+		err = errors.Join(r.recogniseRepeats(ctx, batch, results), r.endPlans(ctx, batch, results))
 		r.record(ctx, batch, results)
 		r.Progress.Add(int64(len(batch)))
 		if err != nil {

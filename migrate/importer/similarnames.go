@@ -3,7 +3,9 @@ package importer
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/ballastdb/ballast/migrate/cells"
 )
@@ -15,8 +17,8 @@ const maxCompared = 200_000
 // accounts, and any other the file's.
 type pair [2]int
 
-// compareNames warns about accounts whose names look the same: two in the file, or a new one and an
-// existing one.
+// compareNames stops the import at accounts whose names look the same: two in the file, or a new
+// one and an existing one.
 func (r *run) compareNames(ctx context.Context) error {
 	names := newKeys(r.plan.ids.seed)
 	defer names.close()
@@ -44,7 +46,7 @@ func (r *run) compareNames(ctx context.Context) error {
 	if err != nil || len(pairs) == 0 {
 		return err
 	}
-	return r.warnAboutPairs(pairs, existing)
+	return r.reportPairs(pairs, existing)
 }
 
 // listAccounts stores the names of the ledger's accounts.
@@ -76,7 +78,9 @@ func (r *run) pairs(names *keys) (pairs []pair, err error) {
 		switch ours := places[inFile:]; {
 		case len(ours) > 1:
 			for _, place := range ours[1:min(len(ours), shownWarnings+1)] {
-				pairs = append(pairs, pair{ours[0], place})
+				if opens := r.plan.accounts.opens; opens.has(ours[0]) || opens.has(place) { // otherwise both are in use
+					pairs = append(pairs, pair{ours[0], place})
+				}
 			}
 		case len(ours) == 1 && inFile > 0 && r.plan.accounts.opens.has(ours[0]):
 			pairs = append(pairs, pair{ours[0], places[inFile-1]})
@@ -114,8 +118,8 @@ func firstPairs(pairs []pair) []pair {
 	return pairs[:min(len(pairs), shownWarnings)]
 }
 
-// warnAboutPairs adds a warning for each pair, with the names.
-func (r *run) warnAboutPairs(pairs []pair, existing *spool) error {
+// reportPairs stops the import, and names the pairs.
+func (r *run) reportPairs(pairs []pair, existing *spool) error {
 	found := map[int]account{}
 	for _, p := range pairs {
 		found[p[0]], found[p[1]] = account{}, account{}
@@ -133,13 +137,18 @@ func (r *run) warnAboutPairs(pairs []pair, existing *spool) error {
 	if err := existing.each(false, func(a *row) error { place--; return note(account{name: a.account, place: place}) }); err != nil {
 		return err
 	}
+	var findings []string
 	for _, p := range pairs {
 		first, second := found[p[0]], found[p[1]]
 		if second.place < 0 {
-			r.plan.summary.warn("line %d would open account %q, but there is %q: are they the same?", first.line, first.name, second.name)
+			findings = append(findings, fmt.Sprintf("line %d would open account %q, but there is %q", first.line, first.name, second.name))
 		} else {
-			r.plan.summary.warn("line %d has account %q and line %d has %q: are they the same?", first.line, first.name, second.line, second.name)
+			findings = append(findings, fmt.Sprintf("line %d has account %q and line %d has %q", first.line, first.name, second.line, second.name))
 		}
 	}
+	r.plan.report(evidence{
+		topic: aboutNames, finding: strings.Join(findings, "; "), advice: "If they are the same, correct the file",
+		unless: "they are different accounts",
+	}, r.Accept)
 	return nil
 }

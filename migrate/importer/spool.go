@@ -113,6 +113,12 @@ func (r *row) append(out []byte) []byte {
 	if r.overrun {
 		flags |= 16
 	}
+	if r.isTrial {
+		flags |= 32
+	}
+	if r.isLastPeriod {
+		flags |= 64
+	}
 	out = append(out, flags)
 	for _, n := range []int64{
 		int64(r.line), r.units, r.eventTime, r.expect, r.expires, r.priority, r.code, r.price, r.starts, r.perPeriod, r.rollover,
@@ -131,6 +137,7 @@ func (r *row) decode(in []byte) {
 	r.credit, r.hasExpect = in[0]&1 != 0, in[0]&2 != 0
 	r.isGrant, r.free = in[0]&4 != 0, in[0]&8 != 0
 	r.overrun = in[0]&16 != 0
+	r.isTrial, r.isLastPeriod = in[0]&32 != 0, in[0]&64 != 0
 	in = in[1:]
 	line := int64(0)
 	for _, n := range []*int64{

@@ -54,6 +54,9 @@ type Summary struct {
 	Grants int64 `json:"grants,omitempty"`
 	// Plans is how many of the credits are what is left of a running plan.
 	Plans int64 `json:"plans,omitempty"`
+	// Trials is how many of the plans start after a trial, and Ending how many do not renew.
+	Trials int64 `json:"trials,omitempty"`
+	Ending int64 `json:"ending,omitempty"`
 	// Priced is how many of the grants and plans have a price.
 	Priced int64 `json:"priced,omitempty"`
 	// Prices has the sum of those prices in each currency, as a decimal.
@@ -132,6 +135,12 @@ func (s *Summary) add(next *row) {
 		s.Plans++
 	} else if next.isGrant {
 		s.Grants++
+	}
+	if next.isTrial {
+		s.Trials++
+	}
+	if next.isLastPeriod {
+		s.Ending++
 	}
 	if next.price != 0 {
 		s.addPrice(next)
@@ -293,6 +302,8 @@ func (s *Summary) Text() string {
 	}{
 		{s.Grants, "with the terms of a grant"},
 		{s.Plans, "with a running plan"},
+		{s.Trials, "in a trial, whose credit is free"},
+		{s.Ending, "with a plan that ends with its period"},
 		{s.Priced, "with a price, " + s.pricesText() + " in all"},
 		{s.Overwritten, "overwriting what has moved here"},
 		{s.Bad, "that cannot be imported, skipped in these sums"},

@@ -35,11 +35,11 @@ func TestSummaryHasTheSumOfEachStatus(t *testing.T) {
 			[]string{`Status "Paid": 2 rows, in 40.00, out 5.00`, `Status "Succeeded": 1 row, in 2.00, out 0.00`, `Status "": 1 row`, "!warning"},
 		},
 		"an unknown value": {
-			"id,account,amount,Status\n1,a,40,Paid\n2,a,7,Disputed\n", signed,
+			"id,account,amount,Status\n1,a,40,Paid\n2,a,7,Disputed\n", with(signed, accept(aboutStatus)),
 			[]string{`Status "Disputed": 1 row, in 7.00`, `warning: column "Status" says "Disputed" on line 3, which is not known to mean paid`},
 		},
 		"a part was refunded": {
-			"id,account,amount,Amount Refunded\n1,a,40,0.00\n2,a,7,2.50\n", signed,
+			"id,account,amount,Amount Refunded\n1,a,40,0.00\n2,a,7,2.50\n", with(signed, accept(aboutStatus)),
 			[]string{`warning: column "Amount Refunded" says "2.50" on line 3`},
 		},
 		"a row that is skipped": {
@@ -73,7 +73,7 @@ func TestDryRunAddsUpWhatTheRunBooks(t *testing.T) {
 			File: writeFile(t, "id,account,amount\n"+content), Ledger: "main", Mapping: DefaultMapping(), CreateAccounts: create,
 			SkipBad: true, DryRun: dry, StallTimeout: 10 * time.Second, Classify: classify,
 		}
-		o.Signed = true
+		o.Signed, o.MajorUnits = true, true
 		report, err := Run(t.Context(), store, o)
 		if err != nil {
 			t.Fatal(err)

@@ -97,7 +97,7 @@ func TestNoRowWithNewLettersIsBookedTwice(t *testing.T) {
 					content string
 					want    int64
 				}{{content, 0}, {content + c.newRow + "\n", 900}, {content + c.newRow + "\n", 0}} {
-					if grown, err := importInto(t, store, step.content, c.flags); grown != step.want || err != nil {
+					if grown, err := importInto(t, store, step.content, with(c.flags, accept(aboutNames))); grown != step.want || err != nil {
 						t.Fatalf("%+q: booked %d, want %d: %v", step.content, grown, step.want, err)
 					}
 				}

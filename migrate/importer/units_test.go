@@ -15,6 +15,7 @@ func inUnit(unit cells.Unit) func(*Options) { return func(o *Options) { o.Unit =
 
 func TestUnitsOfAFile(t *testing.T) {
 	cents := func(o *Options) { o.Amount = "amount_cents" }
+	accepted := accept(aboutUnit)
 	expecting := func(o *Options) { o.Expect = "after" }
 	for name, c := range map[string]struct {
 		content       string
@@ -22,9 +23,9 @@ func TestUnitsOfAFile(t *testing.T) {
 		flags         func(*Options)
 		want, warning string
 	}{
-		"no flag":           {"amount\n1250\n99\n", 2, with(), "a 134900", "1250 is read as 1250.00. If it means 12.50, give --unit 0.01"},
-		"floats":            {"amount\n1250.0\n99.0\n", 2, with(), "a 134900", "If it means 12.50, give --unit 0.01"},
-		"a wide decimal":    {"amount\n1250.000000000000000000000000000000\n", 2, with(), "a 125000", "give --unit 0.01"},
+		"no flag":           {"amount\n1250\n99\n", 2, with(), "1250 is read as 1250.00. If it means 12.50, give --unit 0.01", ""},
+		"floats":            {"amount\n1250.0\n99.0\n", 2, with(), "If it means 12.50, give --unit 0.01", ""},
+		"a wide decimal":    {"amount\n1250.000000000000000000000000000000\n", 2, with(), "give --unit 0.01", ""},
 		"floats as advised": {"amount\n1250.0\n99.0\n", 2, inUnit("0.01"), "a 1349", ""},
 		"zero cents":        {"amount\n1250.00\n", 6, with(), "a 1250000000", ""},
 		"one has decimals":  {"amount\n1250\n0.99\n", 2, with(), "a 125099", ""},
@@ -33,14 +34,14 @@ func TestUnitsOfAFile(t *testing.T) {
 		"minor":             {"amount,after\n1250,1250\n-99,1151\n", 2, with(inMinorUnits, expecting), "a 1151", ""},
 		"both":              {"amount\n1\n", 2, with(inMinorUnits, inMajorUnits), "not both", ""},
 		"a fraction":        {"amount\n12.50\n", 2, inMinorUnits, "not a whole number of minor units", ""},
-		"minor, rounded":    {"amount\n12.50\n", 2, with(inMinorUnits, rounded), "a 13", "reads 100.00 as 1.00"},
+		"minor, rounded":    {"amount\n12.50\n", 2, with(inMinorUnits, rounded, accepted), "a 13", "reads 100.00 as 1.00"},
 		"major, rounded":    {"amount\n1.0050\n0.0049\n-0.0250\n", 2, rounded, "a 98", ""},
-		"rounded once":      {"amount\n100.4\n0.4\n", 2, with(inMinorUnits, totalled), "a 101", "has decimals"},
+		"rounded once":      {"amount\n100.4\n0.4\n", 2, with(inMinorUnits, totalled, accepted), "a 101", "has decimals"},
 		"named cents":       {"amount_cents\n1250\n", 2, cents, "Give --unit 0.01", ""},
 		"cents as advised":  {"amount_cents\n1250\n", 2, with(cents, inMinorUnits), "a 1250", ""},
 		"a finer ledger":    {"amount_cents\n1250\n", 6, with(cents, inMinorUnits), "100 is read as 0.000100 EUR", ""},
 		"a named unit":      {"amount,after\n1250,1250\n-99,1151\n", 6, with(inUnit("0.01"), expecting), "a 11510000", ""},
-		"a part of a cent":  {"amount\n12.5\n", 6, inUnit("0.01"), "a 125000", "12.5 has decimals, but --unit 0.01 reads it as 0.125"},
+		"a part of a cent":  {"amount\n12.5\n", 6, with(inUnit("0.01"), accepted), "a 125000", "but --unit 0.01 reads it as 0.125"},
 		"a finer unit":      {"amount\n12500000\n", 2, inUnit("0.000001"), "a 1250", ""},
 		"too fine":          {"amount\n12505000\n", 2, inUnit("0.000001"), "--round rounds it", ""},
 		"finer, rounded":    {"amount\n12505000\n", 2, with(inUnit("0.000001"), rounded), "a 1251", ""},
@@ -50,12 +51,12 @@ func TestUnitsOfAFile(t *testing.T) {
 		"unit and minor":    {"amount\n1\n", 2, with(inUnit("0.01"), inMinorUnits), "--unit or --minor-units, not both", ""},
 		"cents by name":     {"amount_cents\n1250\n", 6, with(cents, inUnit("0.01")), "a 12500000", ""},
 		"not cents":         {"amount_cents\n1250\n", 6, with(cents, inUnit("0.001")), "100 is read as 0.100 EUR. Give --unit 0.01", ""},
-		"minor is no cent":  {"amount\n1250\n", 6, inMinorUnits, "a 1250", "reads 1250 as 0.001250. If it means 12.50, give --unit 0.01"},
-		"whole, scale 6":    {"amount\n1250\n", 6, with(), "a 1250000000", "If it means 12.50, give --unit 0.01"},
+		"minor is no cent":  {"amount\n1250\n", 6, inMinorUnits, "reads 1250 as 0.001250. If it means 12.50, give --unit 0.01", ""},
+		"whole, scale 6":    {"amount\n1250\n", 6, with(), "If it means 12.50, give --unit 0.01", ""},
 		"uncharged":         {"amount,uncharged\n1.00,0.50\n", 2, with(), "a 100", `"uncharged" are not imported`},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got, report, err := balances(t, c.content, "EUR", c.scale, with(untimed, c.flags))
+			got, report, err := balancesAsGiven(t, c.content, "EUR", c.scale, with(untimed, c.flags))
 			checkOutcome(t, got, err, c.want)
 			if err != nil {
 				return

@@ -58,11 +58,12 @@ type Row struct {
 	Problem string
 	// Hidden means that a workbook hides the row, by hand or by a filter.
 	Hidden bool
+	// Unended means that the input ends within the row's last cell, without a line end.
+	Unended bool
 
 	long       bool // it had more cells than the header, but those were empty
 	inWorkbook bool
 	typed      []typedCell
-	unended    bool // no line end follows it
 }
 
 // Table is an open input. Call Close at the end.
@@ -301,16 +302,13 @@ func exportedRows(last Row) (rows int) {
 // grants. Call it after Rows.
 func (t *Table) MayHaveGrants() bool { return t.mayHaveGrants }
 
-// Incomplete returns why the input may be only a part of a file, or "". Call it after Rows, with
-// the columns in which a shorter number would go unnoticed.
-func (t *Table) Incomplete(numbers ...int) string {
-	switch end := len(t.header) - 1; {
+// Incomplete returns why the input may lack rows, or "". Call it after Rows.
+func (t *Table) Incomplete() string {
+	switch {
 	case t.lost > 0:
 		return fmt.Sprintf("this export lacks %d of the rows that its last line counts", t.lost)
 	case t.endsInBox:
 		return fmt.Sprintf("the table's box has no lower edge after line %d. Check that the file is not cut off", t.last.Line)
-	case t.last.unended && slices.Contains(numbers, end):
-		return fmt.Sprintf("line %d has no line end. Check that the file is not cut off in column %q", t.last.Line, t.header[end])
 	}
 	return ""
 }
@@ -351,7 +349,7 @@ func (t *Table) records(ctx context.Context) iter.Seq2[Row, error] {
 			limit.next()
 			cells, err := reader.Read()
 			var syntax *csv.ParseError
-			row := Row{Cells: cells, unended: endsInCell && reader.InputOffset() == t.content.length}
+			row := Row{Cells: cells, Unended: endsInCell && reader.InputOffset() == t.content.length}
 			switch {
 			case errors.Is(err, io.EOF):
 				return

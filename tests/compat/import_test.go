@@ -127,7 +127,8 @@ type importer struct {
 func (i importer) run(p programs, name, content string) (string, error) {
 	i.t.Helper()
 	must(i.t, os.WriteFile(filepath.Join(i.dir, name), []byte(strings.ReplaceAll(content, "ACCT", i.name)), 0o600))
-	line := "import " + name + " --ledger eur --create-accounts --floor -100 -o json " + strings.ReplaceAll(i.flags, "ACCT", i.name)
+	line := "import " + name + " --ledger eur --create-accounts --floor -100 --major-units -o json " +
+		strings.ReplaceAll(i.flags, "ACCT", i.name)
 	return try(i.t.Context(), i.dir, []string{"BALLAST_ENDPOINTS=" + i.endpoints}, p.ballast(), strings.Fields(line)...)
 }
 

@@ -32,7 +32,7 @@ func TestImportNeedsOnlyTheRightsForItsRows(t *testing.T) {
 		{charger, "i3,bob,credit,1", "", denied},
 		{w.token(ctx, "audit", "reader", "usd"), "i3,bob,credit,1", "--dry-run", "cannot tell which rows would be refused"},
 	} {
-		cmd := exec.CommandContext(ctx, program, strings.Fields("import - --ledger usd -o json "+step.flags)...)
+		cmd := exec.CommandContext(ctx, program, strings.Fields("import - --ledger usd --unit 1 -o json "+step.flags)...)
 		cmd.Dir, cmd.Stdin = t.TempDir(), strings.NewReader("id,account,kind,amount\n"+step.row+"\n")
 		cmd.Env = append(cmd.Environ(),
 			"BALLAST_ENDPOINTS="+strings.Join(w.cluster.Endpoints(), ","), "BALLAST_CA="+w.ca, "BALLAST_TOKEN="+string(step.token))

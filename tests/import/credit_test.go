@@ -169,7 +169,7 @@ func TestImportOfGrants(t *testing.T) {
 	const header = "id,account,kind,amount,valid until,free,priority\n"
 	file := writeFile(t, header+"g1,ann,credit,5,15/01/2027,yes,\ng2,ann,credit,20,01/06/2027,no,10\ng3,ann,credit,1,never,,\n"+
 		"c1,ann,credit,7,,no,\nd1,ann,debit,2,,,\n")
-	load := "import --ledger usd --create-accounts --timezone Europe/Berlin -o json "
+	load := "import --ledger usd --create-accounts --unit 1 --timezone Europe/Berlin -o json "
 	const terms = "--free free --priority priority "
 	dev.says(t, 2, load+"--dry-run "+file, "give --expires 'valid until'")
 	dev.says(t, 2, load+terms+file, "nothing was sent", `column "valid until" says "15/01/2027" on line 2 and 1 more row`)
@@ -215,7 +215,7 @@ func TestImportChecksTheCurrencyOfPrices(t *testing.T) {
 	dev, _ := startWithClock(t)
 	dev.must("ledger", "create", "dollars", "--asset", "USD", "--scale", "2")
 	dev.must("ledger", "create", "credits", "--asset", "CREDIT", "--scale", "0")
-	const load = "import --kind-is credit --create-accounts --dry-run --ledger "
+	const load = "import --kind-is credit --create-accounts --major-units --dry-run --ledger "
 
 	file := " " + writeFile(t, "id,account,amount,price,currency,ends\np1,ann,100,75.00,EUR,never\n")
 	dev.says(t, 0, load+"dollars --price price --price-currency currency"+file, "100.00 USD as a paid grant for 75.00 EUR")

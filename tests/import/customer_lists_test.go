@@ -53,22 +53,18 @@ func TestNewerListWithOtherFlags(t *testing.T) {
 	t.Parallel()
 	s := openLabelShop(t)
 	plain := strings.TrimPrefix(asList, "--opening-balances")
-	for account, c := range map[string]struct {
-		first, second, posted string
-		code                  int
-	}{
-		"grants":    {asList + "--id id --expires ends", asList + "--id id --expires ends", "5000", 2},
-		"columns":   {plain + "--id-from-row --id-without id", asList + "--id-from-row", "5000", 2},
-		"prefix":    {plain + "--id customer", asList + "--id customer --id-prefix feb", "5000", 2},
-		"forgotten": {asList + "--id-from-row", plain + "--id-from-row", "5000", 2},
-		// These may be payments, so the import only warns.
-		"never": {plain + "--id-from-row", plain + "--id-from-row", "9500", 0},
-		"sale":  {plain + "--id id", asList + "--id id", "9500", 0},
+	for account, c := range map[string]struct{ first, second string }{
+		"grants":    {asList + "--id id --expires ends", asList + "--id id --expires ends"},
+		"columns":   {plain + "--id-from-row --id-without id", asList + "--id-from-row"},
+		"prefix":    {plain + "--id customer", asList + "--id customer --id-prefix feb"},
+		"forgotten": {asList + "--id-from-row", plain + "--id-from-row"},
+		"never":     {plain + "--id-from-row", plain + "--id-from-row"},
+		"sale":      {plain + "--id id", asList + "--id id"},
 	} {
-		const list = "id,customer,balance,ends\n%[1]s%[2]d,%[1]s,%[2]d,never\n"
+		const list = "id,customer,balance,ends\n%[1]s%[2]d,%[1]s,%[2]d.00,never\n"
 		s.load(0, s.file(fmt.Sprintf(list, account, 50)), c.first)
-		s.load(c.code, s.file(fmt.Sprintf(list, account, 45)), c.second, "50.00 before, 45.00 in this file", "--opening-balances")
-		s.holds(account + " " + c.posted)
+		s.load(2, s.file(fmt.Sprintf(list, account, 45)), c.second, "50.00 before, 45.00 in this file", "--opening-balances")
+		s.holds(account + " 5000")
 	}
 }
 
@@ -88,7 +84,7 @@ func TestListStaysARepeatAfterOtherImports(t *testing.T) {
 func TestIDsWithApostrophesKeepTheirAnswers(t *testing.T) {
 	t.Parallel()
 	s := openLabelShop(t)
-	const head, flags = "id,account,kind,amount,phone\n", "--create-accounts --label phone"
+	const head, flags = "id,account,kind,amount,phone\n", "--create-accounts --unit 1 --label phone"
 	old := s.file(head + "'901,ann,credit,1,'+4912\n'902,ann,debit,5,\n")
 	s.load(1, old, flags+" --raw")
 	s.submit(client.NewCredit("ann", 1000))
@@ -103,7 +99,9 @@ func TestSeveralOpeningAmounts(t *testing.T) {
 	t.Parallel()
 	s, flags := openLabelShop(t), asList+"--id-from-row"
 	s.load(0, s.file("customer,balance\nann,1.00\nbob,1.00\n"), flags)
-	s.load(0, s.file("customer,balance\nann,1.00\nann,2.00\nbob,1.00\n"), flags, "1 account has several opening balances")
+	twice := s.file("customer,balance\nann,1.00\nann,2.00\nbob,1.00\n")
+	s.load(2, twice, flags, `the list has account "ann" more than once (line 3)`)
+	s.load(0, twice, flags+" --accept repeats")
 	grants := "customer,balance,ends\nann,4.00,never\nbob,0,\n"
 	for range 2 {
 		s.load(0, s.file(grants), flags+" --expires ends")
@@ -177,14 +175,15 @@ func TestDryRunPredictsTheRealRun(t *testing.T) {
 	t.Parallel()
 	s := openLabelShop(t)
 	const head = "id,account,kind,amount,after,plan\n"
-	s.load(1, s.file(head+"1,ann,credit,5,,pro\n2,ann,credit,1,,\n3,ice,credit,1,,\n4,ann,debit,7,,\n"), "--create-accounts --label plan")
+	s.load(1, s.file(head+"1,ann,credit,5,,pro\n2,ann,credit,1,,\n3,ice,credit,1,,\n4,ann,debit,7,,\n"),
+		"--create-accounts --unit 1 --label plan")
 	s.submit(client.NewSetFrozen("ice", client.FullyFrozen), client.NewSetLabels("ann", nil, []string{"plan"}))
 	rows := head + "1,ann,credit,5,,pro\n2,ann,credit,2,,\n3,new,credit,1,,free\n5,ann,credit,4,10,\n4,ann,debit,7,,\n6,ann,debit,9,2,\n" +
 		"7,ann,debit,2,,\n8,ice,credit,1,,\n9,new,credit,300,,\n"
 	for n := range 301 {
 		rows += fmt.Sprintf("use-%d,new,debit,1,,\n", n)
 	}
-	command := "import " + s.file(rows) + " --ledger usd --create-accounts --expect after --label plan -o json"
+	command := "import " + s.file(rows) + " --ledger usd --create-accounts --unit 1 --expect after --label plan -o json"
 	run := func(into any, flags string, want int) {
 		cmd := s.begin(strings.Fields(command + flags)...)
 		if code := cmd.exit(); code != want || json.Unmarshal(cmd.out.Bytes(), into) != nil {

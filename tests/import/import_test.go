@@ -139,7 +139,7 @@ func TestFlagsReportsAndExitCodes(t *testing.T) {
 		if err := os.WriteFile(file, []byte("id,account,kind,amount\n"+step.rows), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		run := c.begin(append([]string{"import", file, "--ledger", "eur", "--create-accounts"}, strings.Fields(step.flags)...)...)
+		run := c.begin(append([]string{"import", file, "--ledger", "eur", "--create-accounts", "--unit", "1"}, strings.Fields(step.flags)...)...)
 		code := run.exit()
 		if said := run.out.String() + run.err.String(); code != step.code || !strings.Contains(said, step.says) {
 			t.Errorf("%.20q %s: exit %d, want %d and %q:\n%s", step.rows, step.flags, code, step.code, step.says, said)

@@ -67,10 +67,10 @@ func TestImportOfRunningPlans(t *testing.T) {
 
 	c.says(t, 1, plans("s3,cy,100,101,2026-10-31,2027-01-31\ns4,di,100,,2026-10-31,2027-01-31\ns5,ed,,5,2026-10-31,2027-01-31\n"),
 		"3 rows cannot be imported", "from 0 to the allowance's amount", "write 0 if nothing is left", "no amount for each period")
-	refused := plans("s6,ann,1000,300,2026-10-31,2027-01-31\ns7,fay,100,5,2026-10-31,2026-12-31\ns8,gil,100,5,2026-11-30,2027-01-31\n" +
+	refused := plans("s6,ann,1000,300,2026-10-31,2027-01-31\ns7,fay,100,5,2026-10-31,2026-12-31\ns8,gil,100,5,2026-11-30,2027-02-28\n" +
 		"s9,hal,100,5,2026-10-31,2027-01-31\ns10,hal,100,5,2026-10-31,2027-01-31\n")
 	c.says(t, 0, refused+" --dry-run", "4 rows would be refused")
-	c.says(t, 1, refused, "an import never changes one", "its period has ended", "the present period has another end")
+	c.says(t, 1, refused, "an import never changes one", "its period has ended", "of its plan ends on 30 January 2027")
 	c.says(t, 0, "account get ann -o json", `"posted": "400"`)
 
 	// Cash and packs of the same customers are lists of their own.

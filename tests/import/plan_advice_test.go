@@ -12,8 +12,10 @@ func TestTheAdviceForARefusedPlanWorks(t *testing.T) {
 		return "import " + writeFile(t, "id,account,amount,left,since,ends\n"+rows) +
 			" --ledger credits --create-accounts --every-is monthly --from since --period-ends ends --left left --opening-balances"
 	}
-	wrong := plans("s1,ann,100,5,2026-10-20,2027-01-19\ns2,bob,100,5,2026-10-20,2026-12-20\n")
-	if out := c.says(t, 0, wrong+" --dry-run", "has another end", "its period has ended"); strings.Contains(out, "new id") {
+	c.says(t, 1, plans("s1,ann,100,5,2026-10-20,2027-01-19\n"), "nothing was sent",
+		"on 20 December 2026, 00:00:00 UTC and on 20 January 2027")
+	wrong := plans("s1,ann,100,5,2026-10-20,2027-02-20\ns2,bob,100,5,2026-10-20,2026-12-20\n")
+	if out := c.says(t, 0, wrong+" --dry-run", "of its plan ends on 20 January 2027", "its period has ended"); strings.Contains(out, "new id") {
 		t.Errorf("a dry run uses no id:\n%s", out)
 	}
 	if out := c.says(t, 1, wrong, "--timezone. The corrected row needs a new id"); strings.Contains(out, "--attempt") {

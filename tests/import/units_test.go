@@ -18,11 +18,11 @@ func TestUnitsMeanTheSameForAllSources(t *testing.T) {
 	t.Parallel()
 	s := openLabelShop(t)
 	list, saved := s.file("customer,balance\nann,1250\n"), filepath.Join(t.TempDir(), "map.toml")
-	s.load(0, list, byCustomer+"--dry-run", "1250 is read as 1250.00", "--unit 0.01")
+	s.load(2, list, byCustomer+"--dry-run", "1250 is read as 1250.00", "--unit 0.01")
 	s.load(0, list, byCustomer+"--minor-units --save-map "+saved)
 	s.load(0, list, "--opening-balances --map "+saved)
 	s.load(2, list, "--opening-balances --major-units --map "+saved, "12.50 before, 1250.00 in this file")
-	s.load(1, list, byCustomer+"--accept balance", "conflict")
+	s.load(1, list, byCustomer+"--unit 1 --accept balance", "conflict")
 	s.holds("ann 1250")
 	s.load(0, s.file("id,account,amount,price_cents\npack,ann,1250,999\n"), "--signed --price price_cents --minor-units --dry-run",
 		"12.50 USD as a paid grant for 9.99")
@@ -83,7 +83,7 @@ func TestCentsInALedgerOfScale6(t *testing.T) {
 		warning   = "reads 1250 as 0.001250. If it means 12.50, give --unit 0.01"
 	)
 	list, saved := s.file("id,balance\ncus_a,-1250\ncus_b,-99\n"), filepath.Join(t.TempDir(), "map.toml")
-	s.load(0, list, asInGuide+"--minor-units --dry-run --save-map "+saved, warning)
+	s.load(2, list, asInGuide+"--minor-units --dry-run --save-map "+saved, warning)
 	s.load(0, list, "--map "+saved+" --unit 0.01 --create-accounts --dry-run --save-map "+saved, "cus_a gets 12.500000")
 	said := s.load(0, list, "--create-accounts --opening-balances --map "+saved, "cus_a gets 12.500000")
 	if strings.Contains(said, "warning") {
@@ -94,7 +94,7 @@ func TestCentsInALedgerOfScale6(t *testing.T) {
 
 	grant := s.file("id,account,amount,price\npack,cus_a,1250,12.00\n")
 	s.load(0, grant, "--signed --price price --dry-run --unit 0.01", "12.500000 USD as a paid grant for 12.000000")
-	s.load(0, grant, "--signed --price price --dry-run --minor-units", "for 0.000012", "the price 12.00 has decimals", "give --price-unit 1")
+	s.load(2, grant, "--signed --price price --dry-run --minor-units", "for 0.000012", "the price 12.00 has decimals", "give --price-unit 1")
 
 	redis := redistest.Start(t)
 	redis.Do(t, "SET b:ann 1250")
