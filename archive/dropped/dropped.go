@@ -150,7 +150,7 @@ func (l *Loss) classify() {
 	for i, step := range l.Old.Steps {
 		item := &Item{Step: step, Status: Missing}
 		l.Items = append(l.Items, item)
-		if step.Entry.GetReversedSequence() != 0 {
+		if step.Entry.GetReversedSequence() != 0 && isAsked(step.Entry) { // a cancelled write-off may lie between a refund's entries
 			item.endsRefund = reversal != nil && step.Entry.GetOperationId() == reversal.Entry.GetOperationId()
 			if item.endsRefund {
 				reversal.refundEnd = item

@@ -38,6 +38,22 @@ func TestARefundWithTwoEntriesComesBackWholeOrNotAtAll(t *testing.T) {
 	}
 }
 
+func TestAWriteOffComesBackAndItsCancellationFollowsTheRefund(t *testing.T) {
+	writeOff := &ballastv1.Entry{
+		Kind: ballastv1.EntryKind_ENTRY_KIND_CREDIT, OperationId: "lost", DebitAccount: "@usd/credits", CreditAccount: "ann", Amount: 5,
+		WriteOff: new(true),
+	}
+	cancelled := reversalOf(3, "derived", 5)
+	cancelled.Caller, cancelled.WriteOff = "system", new(true)
+	items := fromTables(t, "cc", writeOff, reversalOf(2, "refund", 5), cancelled, reversalOf(1, "refund", 7)).Items
+	if op := items[0].Operation.GetWriteOff(); op.GetAccount() != "ann" || op.GetAmount() != 5 {
+		t.Errorf("the write-off comes back as %v", items[0].Operation)
+	}
+	if items[1].Operation.GetRefund().GetAmount() != 12 || items[2].Status != Automatic || items[3].Status != Automatic {
+		t.Errorf("it sends %v, and the later entries are %s and %s", items[1].Operation, items[2].Status, items[3].Status)
+	}
+}
+
 // Only a reversal under a new id may be the dropped one again.
 func TestARebuiltReversalMayFollowOthers(t *testing.T) {
 	for since, want := range map[string]bool{"first": true, "by-hand": false} {

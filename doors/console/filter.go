@@ -24,9 +24,9 @@ var rowKinds = []rowKind{
 	{"", "All", activity.Filter{}, func(*row) bool { return true }},
 	{"charges", "Charges", chargesAndHolds(), func(r *row) bool { return isCharge(r.Entry, r.account) || r.Entry.GetUncharged() != 0 }},
 	{"in", "Money in", activity.Filter{Incoming: true}, func(r *row) bool {
-		return r.Shown().Class == "in" && r.Entry.GetReversedSequence() == 0
+		return r.Shown().Class == "in" && r.Entry.GetReversedSequence() == 0 && !r.Entry.GetWriteOff()
 	}},
-	{"refunds", "Refunds", kindsNamed("reversal"), func(r *row) bool { return r.Entry.GetReversedSequence() != 0 }},
+	{"refunds", "Refunds", kindsNamed("reversal"), func(r *row) bool { return r.Entry.GetReversedSequence() != 0 && !r.Entry.GetWriteOff() }},
 	{billedKind, "Charges and refunds", chargesHoldsAndReversals(), isBilled},
 	{"holds", "Holds", kindsNamed("hold_"), func(r *row) bool { return r.Entry.GetHold() != nil }},
 	{"top-ups", "Top-ups", kindsNamed("top_up_"), isAboutTopUps},

@@ -84,7 +84,7 @@ func (v *pageRequest) describeRefunds(page *customer, e *ballastv1.Entry) (err e
 		done.Text, done.Several = "Several charges were refunded.", true
 		return err
 	}
-	refunds := slices.DeleteFunc(group, func(e *ballastv1.Entry) bool { return e.GetReversedSequence() == 0 })
+	refunds := slices.DeleteFunc(group, func(e *ballastv1.Entry) bool { return e.GetReversedSequence() == 0 || e.GetWriteOff() })
 	var totals totals
 	for _, refund := range refunds {
 		totals.add(refund.GetCreditAccount(), refund.GetAmount(), v.moneyOf(refund))

@@ -63,7 +63,8 @@ func automatic(e *ballastv1.Entry) bool {
 		ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_ALERT, ballastv1.EntryKind_ENTRY_KIND_BALANCE_RECOVERED,
 		ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_GRANTED, ballastv1.EntryKind_ENTRY_KIND_DEBT_PAID, ballastv1.EntryKind_ENTRY_KIND_CAP_REFUSED:
 		return true
-	case ballastv1.EntryKind_ENTRY_KIND_GRANT_REVOKED: // of money that came back to the grant, or by prorating
+	case ballastv1.EntryKind_ENTRY_KIND_GRANT_REVOKED, // of money that came back to the grant, or by prorating
+		ballastv1.EntryKind_ENTRY_KIND_REVERSAL: // of a write-off
 		return e.GetCaller() == "system"
 	default:
 		return false
