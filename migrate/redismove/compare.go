@@ -42,7 +42,7 @@ func (m *mover) compare(ctx context.Context, accounts []string) error {
 	var copies, accepted []pair
 	for _, p := range pairs {
 		if m.phase.copiesFromRedis() {
-			m.servers.noteIfLost(p)
+			m.noteIfLost(p)
 		}
 		d := m.difference(p)
 		m.board.setAccount(p.theirs.Account, d, m.termsOf(p.ours))
@@ -180,7 +180,7 @@ func (m *mover) difference(p pair) Difference {
 		return m.describe(p, Refused, "the account belongs to ledger "+p.ours.GetLedger())
 	case m.phase.copiesFromRedis() && moved:
 		d = m.describe(p, Charged, "moved by "+m.format(posted-movement.Before)+" in Ballast")
-		if m.servers.notes.Lost[theirs.Account] && theirs.Units != movement.Before {
+		if m.servers.notes.Lost[theirs.Account] {
 			d = m.describe(p, Lost, "Redis has lost data, and Ballast had "+m.format(movement.Before)+" before the balance "+d.Detail)
 		}
 		d.last = movement.Last

@@ -152,7 +152,11 @@ func (m *mover) operationsDuring(ctx context.Context, periods []period, after ui
 }
 
 // noteIfLost keeps an account from being copied if it differs in the first comparison after a loss.
-func (s *servers) noteIfLost(p pair) {
-	account := p.theirs.Account
-	setOrDelete(s.notes.Lost, account, (s.notes.Rewound || s.notes.Lost[account]) && p.ours != nil && p.theirs.Units != p.posted)
+// What has moved in Ballast since the last copy was never in Redis, so it is left out.
+func (m *mover) noteIfLost(p pair) {
+	account, copied, notes := p.theirs.Account, p.posted, &m.servers.notes
+	if movement, moved := m.feed.moved(account); moved {
+		copied = movement.Before
+	}
+	setOrDelete(notes.Lost, account, (notes.Rewound || notes.Lost[account]) && p.ours != nil && p.theirs.Units != copied)
 }

@@ -102,20 +102,31 @@ func moveFromRedisThatLosesCopiedChanges(m *move) {
 
 // A rehearsal's charge is still open when Redis loses a payment of the same account.
 func moveFromRedisThatLosesDataInARehearsal(m *move) {
-	m.primary.Do(m.t, "MSET b:masked-a 1500 b:masked-b 1000")
+	m.primary.Do(m.t, "MSET b:masked-a 1500 b:masked-b 1000 b:masked-c 1500 b:masked-d 1500")
 	m.follow()
 	m.says("redis move rehearse", 0)
 	m.says("debit masked-a 0.07", 0)
 	m.says("debit masked-b 0.07", 0)
+	m.says("debit masked-c 5.00", 0) // as much as Redis loses, so the balances will be equal
+	m.says("debit masked-d 0.07", 0)
 	m.says("redis move rehearse --end", 0)
-	m.primary.Do(m.t, "MULTI", "FLUSHDB", "MSET b:masked-a 1000 b:masked-b 1000", "EXEC")
+	m.primary.Do(m.t, "MULTI", "FLUSHDB", "MSET b:masked-a 1000 b:masked-b 1000 b:masked-c 1000 b:masked-d 1000", "EXEC")
 	m.ends("has come back empty")
 	m.startMover("--accept source")
 	m.says("redis move status --wait", 5, "masked-a lost 10.00 14.93", "masked-b charged", "send each lost change to Redis again")
+	m.says("redis move status --wait", 5, "masked-c lost 10.00 10.00", "masked-d lost")
+
+	// Once the lost payment is back, a later change is no reason to send that payment a second time.
+	for _, change := range []string{"INCRBY b:masked-d 500", "DECRBY b:masked-d 1"} {
+		m.primary.Do(m.t, change)
+		m.says("redis move status --wait", 5, "masked-d charged")
+	}
 	m.says("redis move accept "+m.code(), 0)
 	m.agrees()
 	m.has("masked-a", 1000)
 	m.has("masked-b", 1000)
+	m.has("masked-c", 1000)
+	m.has("masked-d", 1499)
 	if !strings.Contains(m.log(), `Overwriting account "masked-a": Redis has lost data, and Ballast had 15.00`) {
 		m.t.Error("the log lacks the overwritten amount")
 	}
