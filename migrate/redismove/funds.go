@@ -11,7 +11,8 @@ import (
 // A caller repeats a debit in Redis if Ballast's answer was lost. If Redis refuses it for lack of
 // money, the caller delivers nothing, and Redis stores no id. Redis keeps no lowest balance either,
 // and a balance that was spent and refilled can end anywhere. So settling books a debit only if
-// Redis could have paid it when the operator went back, and if no program has changed the balance.
+// Redis could have paid it when the operator went back, and if the balance is still the same. That
+// misses a refusal if a refill has restored exactly that balance.
 
 // settledFunds has, for each account, what the entries that were settled so far tell.
 type settledFunds map[string]funds
