@@ -243,18 +243,18 @@ func (c *comparison) judgeRun(ctx context.Context, run []attempt, results []*bal
 func (c *comparison) judge(ctx context.Context, s step, moved int64, result *ballastv1.Result) error {
 	c.compared++
 	r := s.record
-	if r.isRefused() && r.Amount > 0 && s.retry == noRetry {
-		c.refused++
-	}
 	agrees := moved == r.After-r.Before
 	switch {
-	case r.isRefused() && !agrees && s.retry == noRetry:
+	case r.isRefused() && (r.Amount == 0 || s.retry != noRetry): // nothing to judge, or judged before
+	case r.isRefused() && agrees:
+		c.refused++
+	case r.isRefused():
 		// The operation had an id of the shadow's own. With a used id, it would have moved nothing.
 		if used, err := c.wasUsedBefore(ctx, r, result.GetSequence()); used || err != nil {
 			return err
 		}
+		c.refused++
 		c.decidedOtherwise(r, moved, describe(result, c.signed(moved)))
-	case r.isRefused(): // both systems have refused it, or the id's first record was judged
 	case !agrees:
 		c.decidedOtherwise(r, moved, describe(result, c.signed(moved)))
 	case s.retry == changedRetry:

@@ -50,3 +50,14 @@ func TestRefusalThatIsRolledBack(t *testing.T) {
 	pgtest.Do(t, w.as("shop"), prepare, refuse)
 	says(t, s, report, 5, "PostgreSQL refused it; Ballast moves -260", "The changes include 1 refusal.")
 }
+
+// Ballast would refuse a used id too, so that refusal says nothing about the shop's rule.
+func TestRefusalOfAUsedIDDoesNotCount(t *testing.T) {
+	t.Parallel()
+	w := newWallets(t, 1, "1000000")
+	s := shadowtest.Start(t, programs(t), w.flags()...)
+	pgtest.Do(t, w.as("shop"), "PREPARE debit AS "+w.debit, "EXECUTE debit (0, 40, 'a')")
+	finds(t, s) // so that the refusal comes in another batch
+	pgtest.Do(t, w.as("shop"), "SELECT ballast_shadow.add('debit', '0', 40, 'a', 260, 260)")
+	says(t, s, report, 0, "No refusal was compared")
+}
