@@ -87,6 +87,19 @@ func TestGuidesStatementsTakeEveryKindOfNumber(t *testing.T) {
 	}
 }
 
+// Without the guide's cast the server would ask for text, which pgx and asyncpg do not make of a
+// number.
+func TestCallWithOnlyParameters(t *testing.T) {
+	t.Parallel()
+	w := newWallets(t, 1, "1000000")
+	const call = "SELECT ballast_shadow.add('debit', $1, $2::numeric, $3, $4, $5)"
+	_, err := pgtest.Session(t, w.as("shop")).Exec(t.Context(), call, "0", 25, "a", 300, 275)
+	testcheck.Must(t, err)
+	if n := w.number("SELECT count(*) FROM ballast_shadow.queue WHERE (amount, before, after) = ('25', '300', '275')"); n != 1 {
+		t.Errorf("%d changes were queued, want 1", n)
+	}
+}
+
 func TestFloatsInPostgreSQL(t *testing.T) {
 	t.Parallel()
 	for _, column := range []string{"real", "float8"} {
@@ -106,7 +119,7 @@ func TestQueueBreaksNoDump(t *testing.T) {
 	t.Parallel()
 	server := pgtest.Start(t)
 	pgtest.Do(t, server.Connect("postgres"), "CREATE ROLE shadow", "CREATE ROLE app LOGIN", "CREATE ROLE backup LOGIN BYPASSRLS",
-		"CREATE ROLE customer LOGIN")
+		"CREATE ROLE customer LOGIN", "CREATE ROLE staff ROLE backup, customer")
 	for database, test := range map[string]struct {
 		setUp              string
 		customerReadsQueue bool
@@ -114,6 +127,7 @@ func TestQueueBreaksNoDump(t *testing.T) {
 		"closed":  {"REVOKE ALL ON wallets FROM customer", false},
 		"public":  {"REVOKE ALL ON wallets FROM backup, customer; GRANT SELECT ON wallets TO PUBLIC", true},
 		"secured": {"ALTER TABLE wallets ENABLE ROW LEVEL SECURITY", false},
+		"grouped": {"ALTER TABLE wallets ENABLE ROW LEVEL SECURITY; REVOKE ALL ON wallets FROM backup; GRANT ALL ON wallets TO staff", false},
 	} {
 		admin := server.Database(t, database)
 		as := func(role string) string { return strings.Replace(admin, "user=postgres", "user="+role, 1) }
