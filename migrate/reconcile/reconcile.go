@@ -128,7 +128,18 @@ func Run(ctx context.Context, ours Ours, theirs Theirs, o Options) (*Report, err
 	if err := c.compare(ctx, ours); err != nil {
 		return nil, err
 	}
+	if o.Listed && c.report.Compared == 0 {
+		return nil, c.nothingListed()
+	}
 	return c.report, c.explain(ctx, ours)
+}
+
+// nothingListed returns the error for an empty list, which would agree with any ledger.
+func (c *comparison) nothingListed() error {
+	if skipped := c.report.Skipped; len(skipped) > 0 {
+		return fmt.Errorf("%w: every row was skipped, so nothing was compared. The first is %s", ErrTheirs, skipped[0])
+	}
+	return fmt.Errorf("%w: it lists no account, so nothing was compared. Check the file, the query or the keys", ErrTheirs)
 }
 
 // comparison is one run.

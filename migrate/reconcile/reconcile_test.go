@@ -333,11 +333,25 @@ func TestTheirsCannotBeRead(t *testing.T) {
 
 func TestSkipsBadRows(t *testing.T) {
 	theirs := &listed{rows: []Row{
-		{Account: "lock", Place: "key lock", Problem: "it is no string"}, {Account: "nobody", Balance: "1.005", Place: "key nobody"},
+		{Account: "lock", Place: "key lock", Problem: "it is no string"},
+		{Account: "nobody", Balance: "1.005", Place: "key nobody"},
+		{Account: "a", Balance: "100.00"},
 	}}
 	report, err := Run(t.Context(), small(), theirs, Options{Scale: 2, SkipBad: true, Listed: true})
 	if err != nil || !report.Equal() || len(report.Skipped) != 2 || !strings.HasPrefix(report.Skipped[0], "key lock: it is no string") {
 		t.Errorf("%+v, %v", report, err)
+	}
+}
+
+func TestAnEmptyListIsNoAgreement(t *testing.T) {
+	for says, rows := range map[string][]Row{
+		"nothing was compared":      nil,
+		"key lock: it is no string": {{Account: "lock", Place: "key lock", Problem: "it is no string"}},
+	} {
+		report, err := Run(t.Context(), small(), &listed{rows: rows}, Options{Scale: 2, SkipBad: true, Listed: true})
+		if !errors.Is(err, ErrTheirs) || !strings.Contains(err.Error(), says) {
+			t.Errorf("%+v, %v, want an error that says %q", report, err, says)
+		}
 	}
 }
 
