@@ -15,7 +15,9 @@ from conftest import Answer, Proxy, Seen, problem, until
 import ballast
 from ballast import AsyncBallast, Ballast, _session, _watchdog
 from ballast._direct import Direct
+from ballast._http import Address, Exchange
 from ballast._members import Members
+from ballast._pool import Pool
 from ballast._request import Reply
 from ballast._timers import Timer
 from ballast.testing import Cluster
@@ -69,6 +71,25 @@ def test_the_wait_for_a_connection_counts_as_silence(
     with Ballast([proxy.url, other.url], timeout=240) as client:
         assert client.debit(alice, "1.00").available == 9
     assert delays[0] <= 0
+
+
+def test_the_wait_for_a_connection_counts_against_the_deadline(proxy: Proxy, monkeypatch: pytest.MonkeyPatch) -> None:
+    waits: list[float] = []
+    start = Pool.start
+
+    def connect(_self: Direct, _address: Address, patience: float) -> None:
+        waits.append(patience)
+        time.sleep(patience)
+
+    def note(self: Pool, address: Address, exchange: Exchange, timeout: float, may_reuse: bool = True) -> None:
+        waits.append(timeout)
+        start(self, address, exchange, timeout, may_reuse)
+
+    monkeypatch.setattr(Direct, "_connect", connect)
+    monkeypatch.setattr(Pool, "start", note)
+    with Ballast(proxy.url, timeout=240) as client:
+        client.get_report("usd")  # one try of a report may take all the time
+    assert waits[0] + waits[1] <= 240
 
 
 def test_reads_that_are_cancelled_early_leave_a_silent_member(

@@ -129,7 +129,7 @@ class Members:
         """Sends a request in the event loop. It leaves time for a lookup, which the next try would begin again."""
         address = address_of(member)
         timeout = request.try_timeout + (0 if address.ip_version else LOOKUP_SECONDS)
-        self.pool.start(address, exchange, min(timeout, request.deadline - exchange.begun))
+        self.pool.start(address, exchange, min(timeout, request.deadline - time.monotonic()))
 
     async def send(self, request: Request, on_overtaken: Callable[[], None] | None = None) -> Reply:
         """Makes one try in the event loop."""
