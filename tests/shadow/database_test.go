@@ -127,7 +127,8 @@ func TestQueueBreaksNoDump(t *testing.T) {
 		"closed":  {"REVOKE ALL ON wallets FROM customer", false},
 		"public":  {"REVOKE ALL ON wallets FROM backup, customer; GRANT SELECT ON wallets TO PUBLIC", true},
 		"secured": {"ALTER TABLE wallets ENABLE ROW LEVEL SECURITY", false},
-		"grouped": {"ALTER TABLE wallets ENABLE ROW LEVEL SECURITY; REVOKE ALL ON wallets FROM backup; GRANT ALL ON wallets TO staff", false},
+		"grouped": {"ALTER TABLE wallets ENABLE ROW LEVEL SECURITY; REVOKE ALL ON wallets FROM backup; " +
+			"GRANT ALL ON wallets TO staff", false},
 	} {
 		admin := server.Database(t, database)
 		as := func(role string) string { return strings.Replace(admin, "user=postgres", "user="+role, 1) }
