@@ -27,8 +27,10 @@ type cell struct {
 	// roots have money of their own. team is a child of the first, and key a child of team.
 	roots     []string
 	team, key string
-	// buyer has only priced grants, credits and debits, and chargebacks that may be reversed.
+	// buyer has only priced grants, credits, debits, write-offs, and reversible chargebacks.
 	buyer string
+	// debtor has only debits on a large overdraft, and write-offs. The buyer rarely owes.
+	debtor string
 	// boundary is when allowances renew and the caps' day ends.
 	boundary time.Time
 	noTopUps bool
@@ -67,8 +69,9 @@ func newCell(ledger string, number int, boundary time.Time) *cell {
 	name := fmt.Sprintf("%s/c%d", ledger, number)
 	return &cell{
 		ledger: ledger, name: name, number: number, roots: []string{name + "/a0", name + "/a1", name + "/a2"},
-		team: name + "/team", key: name + "/key", buyer: name + "/buyer", boundary: boundary.Truncate(time.Second),
-		holds: []string{name + "/no hold"}, grants: []string{name + "/no grant"}, versions: map[string]uint64{},
+		team: name + "/team", key: name + "/key", buyer: name + "/buyer", debtor: name + "/debtor",
+		boundary: boundary.Truncate(time.Second),
+		holds:    []string{name + "/no hold"}, grants: []string{name + "/no grant"}, versions: map[string]uint64{},
 		topUp: &ballastv1.TopUpRecord{Id: uuid.Max().String()}, holders: map[string]string{}, derivedIDs: map[string]bool{},
 		groupIDs: map[string]bool{},
 	}
@@ -83,7 +86,8 @@ func (c *cell) opening() (ops []*ballastv1.Operation) {
 	ops = append(ops,
 		operationOf(&ballastv1.CreateAccount{Account: c.team, Parent: c.roots[0]}),
 		operationOf(&ballastv1.CreateAccount{Account: c.key, Parent: c.team}),
-		operationOf(&ballastv1.CreateAccount{Account: c.buyer, Ledger: c.ledger}))
+		operationOf(&ballastv1.CreateAccount{Account: c.buyer, Ledger: c.ledger}),
+		operationOf(&ballastv1.CreateAccount{Account: c.debtor, Ledger: c.ledger, Floor: -1_000_000}))
 	identify(ops, c.name, time.Now())
 	return ops
 }
@@ -99,7 +103,7 @@ func (c *cell) ledgerName(n int) string { return fmt.Sprintf("%s.%d.%d", c.ledge
 func (c *cell) accounts() []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return append(slices.Clone(c.roots), c.team, c.key, c.buyer, c.guest())
+	return append(slices.Clone(c.roots), c.team, c.key, c.buyer, c.debtor, c.guest())
 }
 
 // invent makes a new change: one operation, an atomic group, or a transaction with WATCH.
@@ -200,7 +204,7 @@ func (c *cell) learn(call *history.Call) {
 		op := call.Operations[i]
 		moves := opinfo.Amount(op, r) != 0 && op.GetHold() == nil && op.GetVoidHold() == nil && op.GetExtendHold() == nil
 		switch ofBuyer := opinfo.IDOf(op, opinfo.Account) == c.buyer; {
-		case !call.Applied() || r.GetSequence() == 0:
+		case !call.Applied() || r.GetSequence() == 0, opinfo.IDOf(op, opinfo.Account) == c.debtor:
 		case op.GetChargeback() != nil:
 			c.chargebacks = append(c.chargebacks, booked{op.GetId(), r.GetSequence()})
 		case ofBuyer && op.GetCreateGrant() != nil:

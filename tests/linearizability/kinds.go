@@ -120,6 +120,13 @@ var kinds = []struct {
 		return &ballastv1.Payout{Account: d.payee(), Amount: amount, All: amount == 0}
 	}},
 	{12, (*drawer).ofBuyer},
+	{4, func(d *drawer) proto.Message {
+		if d.chance(50) {
+			return &ballastv1.Debit{Account: d.debtor, Amount: d.amount()}
+		}
+		amount := sometimes(d, 70, d.amount())
+		return &ballastv1.WriteOff{Account: d.debtor, Amount: amount, All: amount == 0}
+	}},
 
 	{2, func(d *drawer) proto.Message {
 		if d.chance(15) {

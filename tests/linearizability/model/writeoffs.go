@@ -15,7 +15,7 @@ type claim struct {
 	isWriteOff bool
 }
 
-// writeOff expects an account whose only debt is from chargebacks: see dispute.
+// writeOff expects an account without transfers or refunds: see dispute.
 func (b *Books) writeOff(op *ballastv1.WriteOff) Answer {
 	a, code := b.toChange(op.GetAccount(), true)
 	if a == nil {
