@@ -34,7 +34,8 @@ type Effect struct {
 	// Policy needs cluster version 12.
 	Policy PolicyStatus
 
-	// WriteOffCancelled is what a reversal has cancelled of write-offs. It needs cluster version 14.
+	// WriteOffCancelled is what a reversal has cancelled of write-offs. It needs cluster version
+	// 14.
 	WriteOffCancelled int64
 }
 
@@ -45,8 +46,8 @@ type PolicyStatus struct {
 	RestsUntil int64
 	// HeldBack has the numbers of ballast.v1.TopUpObstacle.
 	HeldBack uint8
-	// Obstacles has a bit for each obstacle that waiting does not end, at the place of its number. It
-	// needs cluster version 14.
+	// Obstacles has a bit for each obstacle that waiting does not end, at the place of its number.
+	// It needs cluster version 14.
 	Obstacles uint32
 }
 

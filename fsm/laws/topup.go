@@ -296,7 +296,8 @@ func (j *Judge) judgeTopUps(a *account, r *Reading) {
 	k.edited, k.broken = false, ""
 }
 
-// judgeObstacles checks that a policy that is on names exactly the obstacles that waiting does not end.
+// judgeObstacles checks that a policy that is on names exactly the obstacles that waiting does not
+// end.
 func (j *Judge) judgeObstacles(a *account, r *Reading) {
 	lasting := []ledger.Obstacle{
 		ledger.ObstaclePaused, ledger.ObstacleFinalDecline, ledger.ObstacleSource, ledger.ObstacleDebt, ledger.ObstacleFrozen,

@@ -37,7 +37,8 @@ func (j *Judge) followWriteOffs(c *change) {
 	}
 }
 
-// judgeWriteOffs checks that a step's reversal has freed no cash, if a later write-off still stands.
+// judgeWriteOffs checks that a step's reversal has freed no cash, if a later write-off still
+// stands.
 func (j *Judge) judgeWriteOffs(a *account, s *Step) {
 	for sequence, stands := range a.writtenOff {
 		if a.undone != 0 && len(s.Operations) == 1 && sequence > a.undone && stands > 0 && a.freeCash() > max(0, a.freeBefore) {

@@ -7,10 +7,10 @@ import (
 	"github.com/ballastdb/ballast/fsm/format"
 )
 
-// A write-off is a credit that pays debt as cash would, and that nobody has paid. It leaves a record
-// among the disputes, because it collects as the chargeback of a credit does: money that comes back
-// from an earlier entry cancels the write-off first. So the account ends as if that money had come
-// back before the write-off. Entries after the write-off are refunded in full.
+// A write-off is a credit that pays debt as cash would, and that nobody has paid. It leaves a
+// record among the disputes, because it collects as the chargeback of a credit does: money that
+// comes back from an earlier entry cancels the write-off first. So the account ends as if that
+// money had come back before the write-off. Entries after the write-off are refunded in full.
 //
 // The reversal of a write-off puts its debt at the end of the line. That debt has a record which
 // collects too. Otherwise a grant that has paid it would turn into cash.
@@ -46,7 +46,8 @@ func (p *debtParts) take(amount int64, first debtParts) (taken debtParts) {
 }
 
 // evaluateWriteOff writes off a negative plain balance, or a part of it. Debt that a hold's cash
-// stands against is not lost yet, so it stays. Nothing can be spent by that, so freezes do not apply.
+// stands against is not lost yet, so it stays. Nothing can be spent by that, so freezes do not
+// apply.
 func (u *unit) evaluateWriteOff(r *request) {
 	t := u.openNamed(r, format.SideCredit)
 	if t == nil || !r.checkOwnMoney(t, format.SideCredit) || !u.checkConditions(r, t, format.SideCredit) {
@@ -213,7 +214,8 @@ func (u *unit) collectCredit(t *accountDraft, writeOffs []*disputeDraft, credit,
 	}
 }
 
-// tellCancelled records in an operation's entry what the later entries have cancelled of write-offs.
+// tellCancelled records in an operation's entry what the later entries have cancelled of
+// write-offs.
 func (u *unit) tellCancelled(res *format.Result) {
 	for sequence := res.Sequence + 1; sequence <= u.newestSequence(); sequence++ {
 		if e := u.entryAt(sequence); e.Extension != nil && e.Extension.WriteOff {

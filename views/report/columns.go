@@ -68,7 +68,9 @@ var (
 	withOwed = slices.Concat(ofRevoked, []Column{
 		{Name: "opening_owed", Of: (*ballastv1.Sums).GetOpeningOwed}, {Name: "closing_owed", Of: (*ballastv1.Sums).GetClosingOwed},
 	}, ofTransferredIn, []Column{
-		Uncharged, {Name: "opening_debt", Of: (*ballastv1.Sums).GetOpeningDebt}, {Name: "closing_debt", Of: (*ballastv1.Sums).GetClosingDebt},
+		Uncharged,
+		{Name: "opening_debt", Of: (*ballastv1.Sums).GetOpeningDebt},
+		{Name: "closing_debt", Of: (*ballastv1.Sums).GetClosingDebt},
 		WrittenOff,
 	})
 )

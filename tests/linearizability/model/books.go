@@ -3,9 +3,9 @@
 //
 // It covers what the load asks for: one ledger, amounts far from the limits of int64, one rolling
 // cap whose window outlasts a run, caps by the day in UTC (caps.go), allowances of a fixed length,
-// top-ups of a fixed amount, chargebacks of the grants that payments.go describes, and write-offs of
-// their debt. It does not decide when a top-up is opened or cancelled, or when a low balance or a
-// cap's alert or refusal is reported. It learns these from their entries: see Books.Follow.
+// top-ups of a fixed amount, chargebacks of the grants that payments.go describes, and write-offs
+// of their debt. It does not decide when a top-up is opened or cancelled, or when a low balance or
+// a cap's alert or refusal is reported. It learns these from their entries: see Books.Follow.
 package model
 
 import (

@@ -6,8 +6,8 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// claim takes the cash that comes back from an earlier chargeback. It is what stands of a write-off,
-// or debt that was written off and is owed again.
+// claim takes the cash that comes back from an earlier chargeback. It is what stands of a
+// write-off, or debt that was written off and is owed again.
 type claim struct {
 	account    string
 	serial     int
