@@ -5,6 +5,9 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/ballastdb/ballast/internal/testing/pgtest"
+	"github.com/ballastdb/ballast/tests/internal/credittest"
 )
 
 func TestTheGuidesFirstScreenLoadsAList(t *testing.T) {
@@ -108,4 +111,15 @@ func TestTheOrderOfTheFilesNeverChangesTheBooksInSilence(t *testing.T) {
 	c.says(t, 0, packs("cy")+" -o json", `"already_applied": 2`)
 	c.must("clock", "advance", "--to", "2027-02-02")
 	c.says(t, 0, "account get cy -o json", `"posted": "100"`)
+}
+
+// The period's entry names no price, so the sink takes it from the plan.
+func TestTheSinkKnowsThePriceOfAPeriodThatWasPaidElsewhere(t *testing.T) {
+	t.Parallel()
+	connect := pgtest.Start(t).Database(t, "books")
+	c, _ := startForPlans(t)
+	c.says(t, 0, "import "+writeFile(t, planHead+"\ns1,ann,1000,400,2026-10-15,2027-01-15,20.00\n")+planFlags)
+	c.must("allowance", "set", "ann", "1000", "--price", "30.00", "--currency", "USD")
+	c.must("sink", "postgres", "--connect", connect, "--create", "--once")
+	credittest.Same(t, "prices", credittest.Rows(t, connect, "SELECT price::text, deferred::text FROM ballast.grants"), []string{"20.00 8.00"})
 }
