@@ -79,7 +79,7 @@ func CancellationColumn(name string) func(cell string) Meaning {
 
 // PlanStatus returns the meaning of a plan's status.
 func PlanStatus(cell string) Meaning {
-	if IsTrial(cell) || Null(cell) {
+	if IsTrial(cell) {
 		return Paid
 	}
 	return statusMeaning(cell)

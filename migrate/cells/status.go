@@ -3,6 +3,8 @@ package cells
 import (
 	"slices"
 	"strings"
+
+	"golang.org/x/text/unicode/norm"
 )
 
 // Meaning is what a status says about the money of its row.
@@ -93,9 +95,9 @@ func eventIn(name []string) string {
 }
 
 func statusMeaning(cell string) Meaning {
-	words := Words(cell)
+	words := Words(norm.NFKC.String(cell))
 	switch phrase := strings.Join(words, " "); {
-	case cell == "", paid.Has(phrase):
+	case cell == "", Null(cell), paid.Has(phrase):
 		return Paid
 	case unpaid.Has(phrase), saysUncharged(phrase),
 		slices.ContainsFunc(words, failureWords.Has) && !slices.ContainsFunc(words, laterEvents.Has):

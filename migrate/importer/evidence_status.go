@@ -99,7 +99,7 @@ func (c *statusColumn) see(text string, parsed *row) cells.Meaning {
 		c.lastMeaning = c.meaning(text)
 	}
 	meaning := c.lastMeaning
-	c.hasKnown = c.hasKnown || text != "" && (meaning == cells.Paid || meaning == cells.Unpaid)
+	c.hasKnown = c.hasKnown || text != "" && !cells.Null(text) && (meaning == cells.Paid || meaning == cells.Unpaid)
 	if meaning == cells.Paid {
 		return meaning
 	}

@@ -75,8 +75,9 @@ func TestAFileWithOneReadingGoesOn(t *testing.T) {
 			"id,account,amount,ends\n1,a,1.50,\n2,a,5.00,never\n3,a,5.00,never\n",
 			with(asOpening, func(o *Options) { o.Expires = "ends" }), "a 1150",
 		},
-		"the states of addresses":   {"id,account,amount,state\n1,a,1.50,CA\n2,b,2.25,\n", with(), "a 150, b 225"},
-		"the statuses of customers": {"id,account,amount,status\n1,a,1.50,active\n2,b,2.25,gold\n", asOpening, "a 150, b 225"},
+		"other ways to write a status": {"id,account,amount,status\n1,a,1.50,paid\n2,a,2.25,NULL\n3,a,4.00,ｐａｉｄ\n", with(), "a 775"},
+		"the states of addresses":      {"id,account,amount,state\n1,a,1.50,CA\n2,b,2.25,\n", with(), "a 150, b 225"},
+		"the statuses of customers":    {"id,account,amount,status\n1,a,1.50,active\n2,b,2.25,gold\n", asOpening, "a 150, b 225"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, _, err := balancesAsGiven(t, c.content, "EUR", 2, with(allCredits, c.flags))
