@@ -153,8 +153,8 @@ func (c *Client) RetryTopUpCard(ctx context.Context, account string, options ...
 	return c.do(ctx, NewRetryTopUpCard(account, options...))
 }
 
-// CollectDebt lets top-ups pay what an account owes now, even if that takes more than three of them.
-// It allows no later debt, and ends no pause or wait.
+// CollectDebt lets top-ups pay what an account owes now, even if that takes more than three of
+// them. It allows no later debt, and ends no pause or wait.
 func (c *Client) CollectDebt(ctx context.Context, account string, options ...OpOption) (*ballastv1.Result, error) {
 	return c.do(ctx, NewCollectDebt(account, options...))
 }

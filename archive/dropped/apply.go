@@ -11,6 +11,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/client/topup"
+	"github.com/ballastdb/ballast/internal/feature"
 	"github.com/ballastdb/ballast/internal/limits"
 	"github.com/ballastdb/ballast/internal/opid"
 	"github.com/ballastdb/ballast/internal/opinfo"
@@ -354,9 +355,9 @@ func (a *applier) flush(ctx context.Context) error {
 	for i, op := range a.queue {
 		op.IssuedAt = a.client.Now().UnixNano()
 		op.RetryRefused = true // an earlier run may have been refused
-		// The release that accepted it may have had fewer guards. Only a guarded policy gets the
-		// default count again.
-		op.Restored = !gotDefaultCount(op, a.owners[i])
+		// The release that accepted it may have had fewer guards. At cluster version 13, only a
+		// guarded policy gets the default count again.
+		op.Restored = a.version >= feature.EveryPolicyHasALimit || !gotDefaultCount(op, a.owners[i])
 		if err := a.addMadeBy(ctx, op); err != nil {
 			return err
 		}

@@ -147,7 +147,8 @@ func newTopUpLeaseCommand(a *cli.App) *cobra.Command {
 const topUpSettleHelp = `Report what became of the charge for a top-up: succeeded credits the account, declined closes the
 top-up (the next one waits a while),
 unknown leaves it open. While the account's top-ups are stopped, a worker's decline without --reference counts as unknown until the
-top-up's charge_by. After a decline with --final, the card is not tried again until the policy has another card, or is set with --retry-card.
+top-up's charge_by. After a decline with --final, the card is not tried again until the policy has another card, or is set
+with --retry-card.
 
 Give --lease if you leased it. Without --lease this is an operator's decision: look the charge up at the processor first.`
 

@@ -38,7 +38,10 @@ func TestAStatedCountOfTenADayIsNotDroppedInSilence(t *testing.T) {
 }
 
 func TestARefundTakesTheDebtOutOfATopUpToATarget(t *testing.T) {
-	for version, amounts := range map[uint32][2]string{feature.OldestServed: {"200.00", "200.00"}, fsm.SupportedVersion: {"150.00", "not open "}} {
+	for version, amounts := range map[uint32][2]string{
+		feature.OldestServed: {"200.00", "200.00"},
+		fsm.SupportedVersion: {"150.00", "not open "},
+	} {
 		s := startAtVersion(t, version)
 		s.do("credit ann 20.00", "topup policy ann --below 10.00 --up-to 50.00", "charge ann 170.00 --id wrong")
 		s.says("topup list", "200.00")

@@ -30,7 +30,7 @@ func (u *unit) approveDebt(p *policyDraft) {
 	p.owner.used = true
 }
 
-// wasInDebt reports whether the unit may have paid a debt that an approval or an open top-up covers.
+// wasInDebt reports whether the unit may have paid a debt that an approval or a top-up covers.
 func (s *State) wasInDebt(t *accountDraft) bool {
 	return s.follows(topUpsFollowTheDebt) && new(s.storedGeneral(t.slot)).available() < 0
 }

@@ -314,7 +314,8 @@ func TestAnswersAreFilledCompletely(t *testing.T) {
 	told := policyResponse(&policy)
 	policy.FinalDecline = false // only a card that is tried again has a wait
 	proto.Merge(told, policyResponse(&policy))
-	told.State, told.Policy.Resume = &ballastv1.ReadState{}, true // only entries have resume
+	told.State, told.Policy.Resume = &ballastv1.ReadState{}, true // only entries have resume, and the next two
+	told.Policy.RetryCard, told.Policy.CollectDebt = new(true), new(true)
 	answer := submitResponse(commit.Applied{Results: []format.Result{result}, LogTime: 1},
 		[]*ballastv1.Operation{fakes.Credit("c", "x", 1)}, slotName)
 	entries.Allowance.AllCodes = new(true)            // only operations have it

@@ -123,7 +123,7 @@ func TestAFinalDeclineOutlastsApply(t *testing.T) {
 
 // Account 0 has a policy as cluster version 12 accepted it, and account 1 one with the default
 // count.
-func TestDroppedPoliciesKeepTheirLimits(t *testing.T) {
+func TestDroppedPoliciesComeBackWithALimit(t *testing.T) {
 	b, target := withTestClock(t), t.TempDir()
 	shared := b.submit(client.NewCredit(account(0), 200_00), client.NewCredit(account(1), 200_00))[1].GetSequence()
 	unguarded := client.NewSetTopUpPolicy(account(0), client.TopUpPolicy{Threshold: 100_00, Amount: 5_00})
@@ -133,9 +133,38 @@ func TestDroppedPoliciesKeepTheirLimits(t *testing.T) {
 	b.restoreAgain(target, "--until-sequence", fmt.Sprint(shared))
 
 	b.dropped(0, "apply", target, "--all")
-	for i, want := range []int64{0, 10} {
-		if p, err := b.client.GetTopUpPolicy(b.ctx, account(i)); err != nil || p.GetPolicy().GetCountCap().GetLimit() != want {
-			t.Errorf("the policy is %v, want a count of %d: %v", p, want, err)
+	for i := range 2 {
+		if p, err := b.client.GetTopUpPolicy(b.ctx, account(i)); err != nil || p.GetPolicy().GetCountCap().GetLimit() != 10 {
+			t.Errorf("the policy is %v, want the default count: %v", p, err)
+		}
+	}
+}
+
+// Both accounts have a final decline and a pause, and are resumed. Staff retry only the card of
+// account 1.
+func TestOnlyADroppedRetryEndsAFinalDecline(t *testing.T) {
+	b, target := withTestClock(t), t.TempDir()
+	var shared uint64
+	for i := range 2 {
+		policy := client.NewSetTopUpPolicy(account(i), client.TopUpPolicy{Threshold: 10_00, Amount: 50_00, Payment: "card"})
+		shared = b.submit(client.NewCredit(account(i), 20_00, client.ID(fmt.Sprint("pay-", i))), policy)[1].GetSequence()
+	}
+	for i := range 2 {
+		b.submit(client.NewDebit(account(i), 15_00))
+		p, err := b.client.GetTopUpPolicy(b.ctx, account(i))
+		must(t, err)
+		final := client.Settlement{Outcome: ballastv1.TopUpOutcome_TOP_UP_OUTCOME_DECLINED, Final: true}
+		b.submit(client.NewSettleTopUp(p.GetOpenTopUp(), final))
+		b.submit(client.NewChargeback(client.Dispute{Payment: fmt.Sprint("pay-", i)}), client.NewResumeTopUpPolicy(account(i)))
+	}
+	b.submit(client.NewRetryTopUpCard(account(1)))
+	b.run(0, archiveLine("run", target))
+	b.restoreAgain(target, "--until-sequence", fmt.Sprint(shared))
+
+	b.dropped(0, "apply", target, "--all")
+	for i, want := range []bool{true, false} {
+		if p, err := b.client.GetTopUpPolicy(b.ctx, account(i)); err != nil || p.GetFinalDecline() != want || p.GetPaused() {
+			t.Errorf("the policy is %v, want a final decline: %t: %v", p, want, err)
 		}
 	}
 }

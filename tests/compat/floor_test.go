@@ -32,10 +32,12 @@ func (b book) checkRaise(compare func()) {
 		b.checkNotDone(credit)
 	}
 	if b.release.clusterVersion < format.Version13 { // nobody has stated its ledgers' limits
-		_, err := b.try("cluster", "raise-version", "--timeout", "1m")
-		if !strings.Contains(fmt.Sprint(err), "--keep-debt-limit") {
-			t.Errorf("a raise without a choice about the debt limits: %v", err)
-		}
+		b.awaitCondition("the raise asks about the debt limits", func() error {
+			if _, err := b.try("cluster", "raise-version"); !strings.Contains(fmt.Sprint(err), "--keep-debt-limit") {
+				return fmt.Errorf("the raise ends with %w", err)
+			}
+			return nil
+		})
 	}
 	b.raise()
 	compare()

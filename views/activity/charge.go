@@ -16,8 +16,8 @@ func BeginsCharge(e *ballastv1.Entry) bool { return e != nil && e.Uncharged != n
 // CostOf returns the cost of the charge that an entry begins, in minor units.
 func CostOf(e *ballastv1.Entry) int64 { return e.GetAmount() + e.GetExcess() + e.GetUncharged() }
 
-// HoldOf returns the id of an entry's hold, or "". Before cluster version 14, a charge's debit names
-// its hold only in its operation id, where a hash stands for a very long id.
+// HoldOf returns the id of an entry's hold, or "". Before cluster version 14, a charge's debit
+// names its hold only in its operation id, where a hash stands for a very long id.
 func HoldOf(e *ballastv1.Entry) string {
 	if e.GetHold() != nil || e.GetChargedHold() != "" || !e.GetOverrun() {
 		return cmp.Or(e.GetHold().GetId(), e.GetChargedHold())

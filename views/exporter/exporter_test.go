@@ -72,7 +72,7 @@ func TestAccounts(t *testing.T) {
 }
 
 func TestAnAccountWithoutADebtLimitHasAnEmptyCell(t *testing.T) {
-	for _, a := range []*ballastv1.Account{{Id: "ann", NoDebtLimit: new(true)}, {Id: "key", Parent: "ann"}} {
+	for _, a := range []*ballastv1.Account{{Id: "ann", NoDebtLimit: new(true)}, {Id: "key", Parent: "ann", NoDebtLimit: new(true)}} {
 		if got := write(t, new(Extras).Accounts, NDJSON, "accounts", true, a); !strings.Contains(got, `"debt_limit":""`) {
 			t.Errorf("the row of %s is %s", a.GetId(), got)
 		}

@@ -47,8 +47,8 @@ type cardHistory struct {
 	dead []string
 	// paid has the amounts that have succeeded, and declinedAt the times of the declines.
 	paid, declinedAt []int64
-	// approvedDebt is the debt that staff have last let top-ups pay. The store allows less once that
-	// debt shrinks, so the model knows only an upper bound.
+	// approvedDebt is the debt that staff have last let top-ups pay. The store allows less once
+	// that debt shrinks, so the model knows only an upper bound.
 	approvedDebt int64
 }
 
