@@ -40,7 +40,8 @@ func encodeOperations(ops []*ballastv1.Operation) ([]byte, error) {
 // and valid UTF-8.
 func appendSimple(b []byte, op *ballastv1.Operation) ([]byte, bool) {
 	rare := op.GetOptimistic() || op.GetCodeName() != "" || op.GetDebit().GetOverrun() || op.GetTransfer().GetSpendGrants() ||
-		op.GetCredit().GetOpeningBalance() || op.GetDebit().GetOpeningBalance() || len(op.GetIfLabels()) > 0 || op.GetRestored()
+		op.GetCredit().GetOpeningBalance() || op.GetCredit().GetAlreadyBooked() || op.GetDebit().GetOpeningBalance() ||
+		len(op.GetIfLabels()) > 0 || op.GetRestored()
 	if rare || len(op.ProtoReflect().GetUnknown()) > 0 {
 		return b, false
 	}

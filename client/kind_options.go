@@ -35,6 +35,27 @@ func WithHold(id string) OpOption {
 // needs the role writer. For an allowance, use AsOpeningPlan.
 func AsOpeningBalance() OpOption { return withField("AsOpeningBalance", "opening_balance", true) }
 
+// AsAlreadyBooked makes a credit a past payment: another system has booked it, so nothing moves. A
+// later credit with its id, account and amount is a repeat, and a reversal or a chargeback treats
+// it as a credit. It cannot be in a group.
+func AsAlreadyBooked() OpOption { return withField("AsAlreadyBooked", "already_booked", true) }
+
+// WithAlreadyUsed starts each cap that the operation names afresh with this count, in minor units.
+func WithAlreadyUsed(units int64) OpOption {
+	return func(op *ballastv1.Operation) {
+		caps := op.GetSetVelocity()
+		if len(caps.GetCaps())+len(caps.GetCalendarCaps()) == 0 {
+			rejectOption(op, "WithAlreadyUsed")
+		}
+		for _, c := range caps.GetCaps() {
+			c.AlreadyUsed = new(units)
+		}
+		for _, c := range caps.GetCalendarCaps() {
+			c.AlreadyUsed = new(units)
+		}
+	}
+}
+
 // WithSpendGrants lets grants pay for money that goes to another account. It is for a transfer, an
 // up-to transfer or a capture.
 func WithSpendGrants() OpOption { return withField("WithSpendGrants", "spend_grants", true) }

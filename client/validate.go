@@ -170,6 +170,9 @@ func validate(op *ballastv1.Operation) error {
 	}
 	switch kind := op.GetKind().(type) {
 	case *ballastv1.Operation_Credit:
+		if kind.Credit.GetAlreadyBooked() && kind.Credit.GetOpeningBalance() {
+			return invalidf("credit.already_booked", "set together with opening_balance, expected only one of them")
+		}
 		return first(checkAccount("credit.account", kind.Credit.GetAccount()), checkAmount("credit.amount", kind.Credit.GetAmount()))
 	case *ballastv1.Operation_Debit:
 		return first(checkAccount("debit.account", kind.Debit.GetAccount()), checkAmount("debit.amount", kind.Debit.GetAmount()))
@@ -321,6 +324,9 @@ func validateVelocity(k *ballastv1.SetVelocity) error {
 		}
 		if c.GetLimit() < 0 {
 			return invalidf("set_velocity.caps", "a limit of %v, expected at least 0", minorUnits(c.GetLimit()))
+		}
+		if c.GetAlreadyUsed() < 0 {
+			return invalidf("set_velocity.already_used", "%v, expected at least 0", minorUnits(c.GetAlreadyUsed()))
 		}
 		seen = c.GetWindow()
 	}

@@ -171,6 +171,8 @@ func checkCalendarCaps(k *ballastv1.SetVelocity) error {
 			return invalidf(field, "two caps for a %s, expected one for each period", c.GetPeriod())
 		case c.GetLimit() < 0:
 			return invalidf(field, "a limit of %v, expected at least 0", minorUnits(c.GetLimit()))
+		case c.GetAlreadyUsed() < 0:
+			return invalidf("set_velocity.already_used", "%v, expected at least 0", minorUnits(c.GetAlreadyUsed()))
 		case c.GetAlertPercent() > 100:
 			return invalidf(field, "an alert at %d percent, expected 1 to 100, or 0 for none", c.GetAlertPercent())
 		case len(c.GetAlerts()) > 0 && c.GetAlertPercent() != 0 && !slices.Contains(c.GetAlerts(), c.GetAlertPercent()):

@@ -98,6 +98,9 @@ func checkTopUpCaps(k *ballastv1.SetTopUpPolicy) error {
 		}
 	}
 	if c := k.GetSumCap(); c != nil {
+		if c.AlreadyUsed != nil {
+			return invalidf("set_top_up_policy.already_used", "set in sum_cap, expected only in an account's caps")
+		}
 		if err := checkSpan("set_top_up_policy.sum_cap", c.GetWindow(), limits.MinCapWindow, limits.MaxCapWindow); err != nil {
 			return err
 		}

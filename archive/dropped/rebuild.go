@@ -31,6 +31,8 @@ func rebuildMovement(op *ballastv1.Operation, e *ballastv1.Entry) bool {
 			break
 		}
 		op.Kind = &ballastv1.Operation_Credit{Credit: &ballastv1.Credit{Account: to, Amount: units, OpeningBalance: e.GetOpeningBalance()}}
+	case ballastv1.EntryKind_ENTRY_KIND_PAST_PAYMENT:
+		op.Kind = &ballastv1.Operation_Credit{Credit: &ballastv1.Credit{Account: to, Amount: e.GetAsked(), AlreadyBooked: true}}
 	case ballastv1.EntryKind_ENTRY_KIND_DEBIT:
 		op.Kind = &ballastv1.Operation_Debit{Debit: &ballastv1.Debit{
 			Account: from, Amount: units, Overrun: e.GetOverrun(), OpeningBalance: e.GetOpeningBalance(),

@@ -31,8 +31,8 @@ The list keeps the caps and terms that you do not give, unless you add --replace
 
 // capFlags are the terms of the caps on a command line.
 type capFlags struct {
-	timezone, from, alert, only, extra string
-	replace, off                       bool
+	timezone, from, alert, only, extra, used string
+	replace, off                             bool
 	// codes are those of only. check sets them.
 	codes []string
 }
@@ -94,9 +94,10 @@ func newAccountCapCommand(a *cli.App) *accountChange {
 	cmd.Flags().StringVar(&terms.alert, "alert", "", "write an entry at these `shares` of a calendar cap, such as 50%,80%,100%")
 	cmd.Flags().StringVar(&terms.only, "only", "", "the list of caps that count only these `codes`, such as image,video")
 	cmd.Flags().Var(cli.NotEmpty(&terms.extra), "extra", "add `room` until a calendar cap resets, such as 50.00/month")
+	cmd.Flags().Var(cli.NotEmpty(&terms.used), "already-used", "start the named caps afresh, with this `amount` as used")
 	cmd.Flags().BoolVar(&terms.replace, "replace", false, "remove the caps and terms that you do not name")
 	cmd.Flags().BoolVar(&terms.off, "off", false, "remove all caps of the list")
-	cli.MarkRare(cmd.Flags(), "docs/reference/cli.md", "code", "event-time", "reference", "retry-refused")
+	cli.MarkRare(cmd.Flags(), "docs/reference/cli.md", "already-used", "code", "event-time", "reference", "retry-refused")
 	return cmd
 }
 
@@ -132,11 +133,12 @@ func (f *capFlags) check(flags *pflag.FlagSet, texts []string) (err error) {
 	}
 	switch {
 	case f.extra == "":
-		return cmp.Or(onOrOff(texts, f.off, "AMOUNT/TIME", "100.00/1h"), cli.Excludes(flags, "off", calendarFlags...))
+		return cmp.Or(onOrOff(texts, f.off, "AMOUNT/TIME", "100.00/1h"),
+			cli.Excludes(flags, "off", append([]string{"already-used"}, calendarFlags...)...))
 	case len(texts) > 0:
 		return cli.Usagef("--extra only raises an existing cap. Set %s in a separate command.", texts[0])
 	}
-	return cli.Excludes(flags, "extra", append([]string{"off", "replace"}, calendarFlags...)...)
+	return cli.Excludes(flags, "extra", append([]string{"off", "replace", "already-used"}, calendarFlags...)...)
 }
 
 // listOf returns the account's list of caps for the codes of --only, or nil.
@@ -162,10 +164,23 @@ func (f *capFlags) operation(ctx context.Context, c *client.Client, flags *pflag
 		}
 	}
 	named, err := f.read(flags, t, capsOf(list, t.first))
-	if f.off || f.replace {
-		return client.NewSetCaps(t.args[0], named, optionIf(f.replace, client.WithReplace())), err
+	if err != nil {
+		return nil, err
 	}
-	return mergeCapsOf(t.args[0], named, flags), err
+	if f.off || f.replace {
+		return f.withUsed(client.NewSetCaps(t.args[0], named, optionIf(f.replace, client.WithReplace())), t)
+	}
+	return f.withUsed(mergeCapsOf(t.args[0], named, flags), t)
+}
+
+// withUsed adds the count of --already-used to an operation that names caps.
+func (f *capFlags) withUsed(op *ballastv1.Operation, t target) (*ballastv1.Operation, error) {
+	if f.used == "" {
+		return op, nil
+	}
+	used, err := of(t.account).parse("--already-used", f.used)
+	client.WithAlreadyUsed(used)(op)
+	return op, err
 }
 
 func (f *capFlags) readExtra(only []string, d denomination) (extra client.Extra, err error) {
@@ -195,7 +210,11 @@ func (f *capFlags) add(
 			"rolling. List all the caps that you want, and add --replace.", id, strings.Join(kept, " "))
 	}
 	caps.Only = named.Only
-	return kept, submitTerms(ctx, a, c, &cmd.operationFlags, mergeCapsOf(id, named, cmd.Flags()), client.NewSetCaps(id, caps), of(account))
+	merge, err := f.withUsed(mergeCapsOf(id, named, cmd.Flags()), t)
+	if err != nil {
+		return nil, err
+	}
+	return kept, submitTerms(ctx, a, c, &cmd.operationFlags, merge, client.NewSetCaps(id, caps), of(account))
 }
 
 // read parses caps such as 10.00/day and 100.00/1h.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,7 +17,7 @@ import (
 
 func newCreditCommand(a *cli.App) *accountChange {
 	var bound string
-	var partial, opening bool
+	var partial, opening, booked bool
 	cmd := newAccountChange(a, &cobra.Command{
 		Use:     "credit ACCOUNT AMOUNT",
 		Short:   "Add money to an account",
@@ -24,7 +25,8 @@ func newCreditCommand(a *cli.App) *accountChange {
 		Args:    cli.Args("ACCOUNT", "AMOUNT"),
 	})
 	cmd.PreRunE = func(*cobra.Command, []string) error {
-		return cli.Excludes(cmd.Flags(), "opening-balance", "partial", "bound")
+		return cmp.Or(cli.Excludes(cmd.Flags(), "opening-balance", "partial", "bound"),
+			cli.Excludes(cmd.Flags(), "already-booked", "opening-balance", "partial", "bound"), needsID(cmd.Flags(), booked))
 	}
 	cmd.build = func(_ context.Context, _ *client.Client, t target) (*ballastv1.Operation, error) {
 		d := of(t.account)
@@ -36,14 +38,23 @@ func newCreditCommand(a *cli.App) *accountChange {
 		case partial:
 			return nil, cli.Usagef("--partial needs --bound, such as --bound 100.00")
 		default:
-			return client.NewCredit(t.args[0], units, optionIf(opening, client.AsOpeningBalance())), nil
+			return client.NewCredit(t.args[0], units, optionIf(opening, client.AsOpeningBalance()), optionIf(booked, client.AsAlreadyBooked())), nil
 		}
 	}
 	cmd.Flags().StringVar(&bound, "bound", "", "refuse if more than this `amount` would be available afterwards")
 	cmd.Flags().BoolVar(&partial, "partial", false, "with --bound: add as much as fits")
 	cmd.Flags().BoolVar(&opening, "opening-balance", false, "book a balance from another system, which is not a sale")
-	cli.MarkRare(cmd.Flags(), "docs/reference/cli.md", "bound", "partial", "opening-balance")
+	cmd.Flags().BoolVar(&booked, "already-booked", false, "enter a payment that another system has booked; nothing moves")
+	cli.MarkRare(cmd.Flags(), "docs/reference/cli.md", "bound", "partial", "opening-balance", "already-booked")
 	return cmd
+}
+
+// needsID refuses a past payment with a made-up id, which no redelivery or dispute would name.
+func needsID(flags *pflag.FlagSet, alreadyBooked bool) error {
+	if alreadyBooked && !flags.Changed("id") {
+		return cli.Usagef("--already-booked needs --id with the payment's own id, such as --id pi_123")
+	}
+	return nil
 }
 
 const partialHelp = "if less than AMOUNT is available, take what there is"

@@ -139,7 +139,7 @@ func explainNoCharge(ctx context.Context, c *client.Client, id, text, way string
 	}
 	known, _ := c.Operation(ctx, id) // without an answer, the general advice stays
 	switch e := known.GetEntry(); e.GetKind() {
-	case ballastv1.EntryKind_ENTRY_KIND_CREDIT:
+	case ballastv1.EntryKind_ENTRY_KIND_CREDIT, ballastv1.EntryKind_ENTRY_KIND_PAST_PAYMENT:
 		way = fmt.Sprintf("nothing was done. That id belongs to a credit. To take the credit back: ballast reverse %d --ledger %s",
 			e.GetSequence(), e.GetLedger())
 	case ballastv1.EntryKind_ENTRY_KIND_GRANT_CREATED, ballastv1.EntryKind_ENTRY_KIND_GRANT_SCHEDULED:

@@ -125,6 +125,11 @@ func TestWatchTellsEveryKindInWords(t *testing.T) {
 		OperationId: "op", CreditAccount: "alice", HeldBack: &ballastv1.TopUpHeldBack{Obstacle: ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_CEILING},
 	})
 	words = append(words, "the top-up for alice waits for room below the ceiling")
+	f.entries = append(f.entries, &ballastv1.Entry{
+		Kind: ballastv1.EntryKind_ENTRY_KIND_PAST_PAYMENT, Sequence: last.GetSequence() + 4, LogTime: last.GetLogTime(), Ledger: "usd",
+		Scale: 2, OperationId: "op", CreditAccount: "alice", Asked: 5000,
+	})
+	words = append(words, "past payment of 50.00 to account alice, booked in another system")
 	lines := strings.Split(strings.TrimSpace(s.must("watch", "--after", "0", "--to-newest")), "\n")
 	if len(lines) != len(words) {
 		t.Fatalf("%d lines, want %d", len(lines), len(words))

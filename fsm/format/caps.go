@@ -27,7 +27,7 @@ func validateSetVelocity(op *Operation) *FieldError {
 	case a.Limit < 0 || b.Limit < 0:
 		return errLimit
 	}
-	return cmp.Or(validateAccount(op), validateCalendarCaps(op), validateOnly(op.GetTerms()))
+	return cmp.Or(validateAccount(op), validateCalendarCaps(op), validateUsedCaps(op), validateOnly(op.GetTerms()))
 }
 
 func validateAddExtra(op *Operation) *FieldError {

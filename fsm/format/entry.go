@@ -62,8 +62,10 @@ const (
 	EntryBalanceRecovered EntryKind = 45
 	// An EntryTopUpHeldBack needs cluster version 11.
 	EntryTopUpHeldBack EntryKind = 46
+	// An EntryPastPayment needs cluster version 14: see past.go.
+	EntryPastPayment EntryKind = 47
 	// EntryNewest is the highest kind that this version writes.
-	EntryNewest = EntryTopUpHeldBack
+	EntryNewest = EntryPastPayment
 )
 
 // Entry is the immutable record of an operation that took effect. Its byte slices alias the buffer
@@ -119,6 +121,9 @@ type Entry struct {
 	Asked    int64
 	Original uint64
 	Caps     [MaxCaps]Cap
+	// An EntryPastPayment has its amount in Asked. Source is the slot of the account that such a
+	// credit comes from.
+	Source uint32
 	// EntryLowBalanceSet, EntryLowBalance and EntryBalanceRecovered have the threshold (0: none)
 	// and the available balance after the entry.
 	Threshold, Available int64

@@ -164,7 +164,7 @@ func (e *Entry) decodeDetails(b []byte) error {
 		want = 1
 	case EntryHoldCreated, EntryHoldCaptured, EntryHoldVoided, EntryHoldExtended, EntryHoldExpired:
 		return e.decodeHold(b)
-	case EntryUpTo, EntryReversal, EntryVelocitySet, EntryLowBalanceSet, EntryLowBalance, EntryBalanceRecovered:
+	case EntryUpTo, EntryReversal, EntryVelocitySet, EntryLowBalanceSet, EntryLowBalance, EntryBalanceRecovered, EntryPastPayment:
 		return e.decodeNumbers(b)
 	case EntryCodeCapsSet:
 		return cmp.Or(e.decodeNumbers(b), e.requireExtension(nil, e.More().Terms != nil))
@@ -218,7 +218,7 @@ func (e *Entry) requireExtension(details []byte, complete bool) error {
 	return nil
 }
 
-// decodeNumbers decodes details that consist of 8-byte numbers.
+// decodeNumbers decodes details that consist of numbers.
 func (e *Entry) decodeNumbers(b []byte) error {
 	want := 8
 	switch e.Kind {
@@ -226,6 +226,8 @@ func (e *Entry) decodeNumbers(b []byte) error {
 		want = 16 * MaxCaps
 	case EntryLowBalanceSet, EntryLowBalance, EntryBalanceRecovered:
 		want = 16
+	case EntryPastPayment:
+		want = 12
 	}
 	if len(b) != want {
 		return corrupt("kind %d has %d bytes of details, want %d", e.Kind, len(b), want)
@@ -233,6 +235,8 @@ func (e *Entry) decodeNumbers(b []byte) error {
 	switch e.Kind {
 	case EntryUpTo, EntryCapExtraAdded, EntryCapRefused:
 		e.Asked = i64(b)
+	case EntryPastPayment:
+		e.Asked, e.Source = i64(b), le.Uint32(b[8:])
 	case EntryReversal:
 		e.Original = le.Uint64(b)
 	case EntryVelocitySet, EntryCodeCapsSet:

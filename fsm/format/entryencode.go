@@ -44,6 +44,7 @@ type Details struct {
 	Policy *TopUpTerms  // for EntryTopUpPolicySet
 
 	HeldBack HeldBack // for EntryTopUpHeldBack
+	Source   uint32   // for EntryPastPayment
 }
 
 // HoldDetails describes a hold after an entry: see Entry.Hold.
@@ -138,6 +139,8 @@ func (d *Draft) appendDetails(dst []byte) []byte {
 		return le.AppendUint64(append(dst, d.Details.HeldBack.Obstacle), uint64(d.Details.HeldBack.Until))
 	case EntryUpTo, EntryCapExtraAdded, EntryCapRefused:
 		return le.AppendUint64(dst, uint64(op.Amount))
+	case EntryPastPayment:
+		return le.AppendUint32(le.AppendUint64(dst, uint64(op.Amount)), d.Details.Source)
 	case EntryReversal:
 		return le.AppendUint64(dst, op.Entry)
 	case EntryVelocitySet, EntryCodeCapsSet:

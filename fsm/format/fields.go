@@ -53,6 +53,8 @@ const (
 	fieldNoDebtLimit
 	fieldZeroDebtLimit
 	fieldDecline // Final and Reason
+	fieldAlreadyBooked
+	fieldUsedCaps
 )
 
 // termNames has the names in ballast.v1 of the fields that cluster version 3 added to older kinds.
@@ -134,6 +136,8 @@ func (t *Terms) fields() fieldSet {
 		fieldNoDebtLimit.only(t.NoDebtLimit) |
 		fieldZeroDebtLimit.only(t.ZeroDebtLimit) |
 		fieldSuspended.only(t.Suspended) |
+		fieldAlreadyBooked.only(t.AlreadyBooked) |
+		fieldUsedCaps.only(len(t.UsedCaps) > 0) |
 		fieldDecline.only(t.Final || t.Reason != "")
 }
 
@@ -147,6 +151,10 @@ func (op *Operation) Since() (version uint32, field string) {
 		return Version14, "collect_debt"
 	case op.Kind == KindWriteOff:
 		return Version14, "kind"
+	case t.AlreadyBooked:
+		return Version14, "already_booked"
+	case len(t.UsedCaps) > 0:
+		return Version14, "already_used"
 	case op.Kind == KindSetLedgerLimits:
 		return Version13, "kind"
 	case t.NoDebtLimit:

@@ -71,7 +71,7 @@ type kindInfo struct {
 var kinds = [256]kindInfo{
 	KindCredit: {
 		name: "credit", since: Version1, entry: EntryCredit, validate: validateCredit,
-		fields: fieldCredit | fieldAmount | fieldOpeningBalance | fieldIfVersion,
+		fields: fieldCredit | fieldAmount | fieldOpeningBalance | fieldAlreadyBooked | fieldIfVersion,
 	},
 	KindDebit: {
 		name: "debit", since: Version1, entry: EntryDebit, validate: validateDebit,
@@ -130,7 +130,7 @@ var kinds = [256]kindInfo{
 	},
 	KindSetVelocity: {
 		name: "set_velocity", since: Version1, entry: EntryVelocitySet, validate: validateSetVelocity,
-		fields: fieldCredit | fieldCaps | fieldCalendarCaps | fieldOnly | fieldKeep | fieldIfVersion,
+		fields: fieldCredit | fieldCaps | fieldCalendarCaps | fieldUsedCaps | fieldOnly | fieldKeep | fieldIfVersion,
 		grows:  func(op *Operation) bool { return op.fields()&(fieldCaps|fieldCalendarCaps) != 0 }, makes: "caps",
 	},
 	KindSetLowBalance: {

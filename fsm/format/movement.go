@@ -16,7 +16,12 @@ func validateAmountOf(account []byte, op *Operation) *FieldError {
 	return nil
 }
 
-func validateCredit(op *Operation) *FieldError { return validateAmountOf(op.Credit, op) }
+func validateCredit(op *Operation) *FieldError {
+	if t := op.GetTerms(); t.AlreadyBooked && t.OpeningBalance {
+		return errAlreadyBooked
+	}
+	return validateAmountOf(op.Credit, op)
+}
 
 func validateDebit(op *Operation) *FieldError { return validateAmountOf(op.Debit, op) }
 

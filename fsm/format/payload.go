@@ -10,6 +10,9 @@ func AppendPayload(dst []byte, op *Operation, issuedAt int64) []byte {
 	if op.Kind == KindCharge && len(op.Hold) > 0 {
 		op = new(op.asContent())
 	}
+	if op.GetTerms().AlreadyBooked {
+		op = op.AsPastPayment()
+	}
 	if op.GetTerms().ZeroDebtLimit {
 		op = new(*op)
 		op.Terms = new(*op.Terms)

@@ -24,8 +24,11 @@ type Original struct {
 }
 
 // OriginalOf returns what a reversal needs to know about an entry. A top-up that bought a grant
-// counts as that grant's entry.
+// counts as that grant's entry, and a past payment as a credit.
 func OriginalOf(e *Entry) Original {
+	if e.Kind == EntryPastPayment {
+		return Original{EntryCredit, e.Source, e.CreditSlot, e.Asked}
+	}
 	o := Original{e.Kind, e.DebitSlot, e.CreditSlot, e.Amount}
 	if e.More().Grant != nil {
 		o.Kind = EntryGrantCreated
@@ -36,7 +39,8 @@ func OriginalOf(e *Entry) Original {
 // Reversible reports whether entries of this kind can be reversed.
 func (k EntryKind) Reversible() bool {
 	switch k {
-	case EntryCredit, EntryDebit, EntryTransfer, EntryHoldCaptured, EntryUpTo, EntryTopUpSucceeded, EntryPayout, EntryChargeback:
+	case EntryCredit, EntryDebit, EntryTransfer, EntryHoldCaptured, EntryUpTo, EntryTopUpSucceeded, EntryPayout, EntryChargeback,
+		EntryPastPayment:
 		return true
 	}
 	return false

@@ -107,6 +107,10 @@ type Terms struct {
 	// RetryCard ends the final decline of a policy's card, and CollectDebt lets top-ups pay the
 	// account's present debt. As with Resume, the terms may be left out (KindSetTopUp).
 	RetryCard, CollectDebt bool
+	// AlreadyBooked makes a credit a past payment (KindCredit).
+	AlreadyBooked bool
+	// UsedCaps are the caps that start part-used (KindSetVelocity).
+	UsedCaps []UsedCap
 }
 
 // EndsObstacle reports whether the terms ask to end something that holds top-ups back.
@@ -132,10 +136,11 @@ func (t *Terms) code(c *coder) {
 	hasLabels := len(t.Labels) > 0
 	hasRemovedLabels := len(t.RemovedLabels) > 0
 	hasReason := t.Reason != ""
+	hasUsedCaps := len(t.UsedCaps) > 0
 	c.flags(&t.Overrun, &t.SpendGrants, &t.InParts, &t.IgnoreHolds, &t.Free, &t.HasDebtLimit, &hasGrant, &hasAllowance, &hasParent, &hasCaps,
 		&t.Resume, &t.NoGrants, &t.HasPrice, &hasCurrency, &hasPayment, &t.HasOnly, &hasStart, &hasWarning, &hasAlerts, &hasPeriod,
 		&t.HasRefund, &t.OpeningBalance, &hasKeep, &t.KeepOff, &hasLabels, &hasRemovedLabels, &t.Suspended,
-		&t.NoDebtLimit, &t.ZeroDebtLimit, &t.Final, &hasReason, &t.RetryCard, &t.CollectDebt)
+		&t.NoDebtLimit, &t.ZeroDebtLimit, &t.Final, &hasReason, &t.RetryCard, &t.CollectDebt, &t.AlreadyBooked, &hasUsedCaps)
 	if t.HasDebtLimit {
 		c.ints(&t.DebtLimit)
 	}
@@ -194,6 +199,9 @@ func (t *Terms) code(c *coder) {
 	if hasReason {
 		c.text(&t.Reason)
 		c.require(t.Reason != "")
+	}
+	if hasUsedCaps {
+		codeUsedCaps(c, &t.UsedCaps)
 	}
 }
 

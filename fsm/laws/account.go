@@ -131,6 +131,7 @@ func (j *Judge) follow(e *format.Entry) {
 		}
 		j.judgeShare(c)
 		j.judgeCodes(c)
+		j.followPastPayment(c)
 		j.judgeMoney(c)
 		j.followWriteOffs(c)
 		j.followFlows(c)

@@ -37,6 +37,8 @@ type followedCap struct {
 	use format.CalendarCapUse // at the last reading
 	// since is the entry after which it counts. 0: that is not known for this window.
 	since uint64
+	// brought is the count with which the cap has started in this window.
+	brought int64
 	notices
 }
 
@@ -55,7 +57,9 @@ func listsOf(a *ledger.Account) iter.Seq[ledger.CodeCaps] {
 	return slices.Values(append([]ledger.CodeCaps{{Caps: a.Caps, CalendarCaps: a.CalendarCaps}}, a.CodeCaps...))
 }
 
-func onlyOf(e *format.Entry) format.CodeSet { return cmp.Or(e.More().Terms, &format.Terms{}).Only }
+func termsOf(e *format.Entry) *format.Terms { return cmp.Or(e.More().Terms, &format.Terms{}) }
+
+func onlyOf(e *format.Entry) format.CodeSet { return termsOf(e).Only }
 
 func (j *Judge) followCaps(c *change) {
 	e := c.entry
@@ -113,8 +117,9 @@ func (j *Judge) judgeCaps(a *account, s *Step, r *Reading) {
 		for _, use := range list.CalendarCaps {
 			key := capKey{list.Only, use.Period}
 			c := a.goOn(key, before[key], &use)
-			if used, _ := a.counted(key, use.Start, c.since); c.since != 0 && used != use.Used {
-				j.report(5, a, "a cap does not count what was spent", "has used %d of the cap %v, but its entries give %d", use.Used, key, used)
+			if used, _ := a.counted(key, use.Start, c.since); c.since != 0 && c.brought+used != use.Used {
+				j.report(5, a, "a cap does not count what was spent", "has used %d of the cap %v, but its entries give %d",
+					use.Used, key, c.brought+used)
 			}
 			if use.Used > max(c.use.Used, use.Limit+use.Extra) && !mayExceedCaps(s) {
 				j.report(8, a, "a cap is exceeded without an overrun", "has used %d of the cap %v: %+v", use.Used, key, use)
@@ -138,6 +143,12 @@ func (a *account) goOn(key capKey, was *followedCap, use *format.CalendarCapUse)
 	switch {
 	case len(sets) > 1: // the cap may have been another one in between
 		return &followedCap{unknown: true}
+	case len(sets) == 1 && termsOf(sets[0]).AlreadyUsed(0, key.period) != nil:
+		c := &followedCap{since: sets[0].Sequence}
+		if sets[0].Time >= use.Start {
+			c.brought = *termsOf(sets[0]).AlreadyUsed(0, key.period)
+		}
+		return c
 	case sameWindow, was != nil && key.period == format.PeriodTotal: // a total cap keeps its count
 		return was
 	case was == nil:
@@ -209,7 +220,9 @@ func (j *Judge) judgeCapsEdit(a *account, op *format.Operation, before, after *R
 			if old.Start != c.Start || old.End != c.End {
 				continue
 			}
-			j.judgeRoom(a, "a calendar cap", old.Used, c.Used)
+			if t.AlreadyUsed(0, c.Period) == nil {
+				j.judgeRoom(a, "a calendar cap", old.Used, c.Used)
+			}
 			if named := op.Kind == format.KindAddExtra && t.Period == c.Period; !named && c.Extra != old.Extra {
 				j.report(7, a, "an edit changes extra room", "had %d and has %d", old.Extra, c.Extra)
 			}
@@ -222,7 +235,7 @@ func (j *Judge) judgeCapsEdit(a *account, op *format.Operation, before, after *R
 	}
 	for _, old := range was.Caps {
 		for _, c := range is.Caps {
-			if old.Window == c.Window {
+			if old.Window == c.Window && t.AlreadyUsed(c.Window, 0) == nil {
 				j.judgeRoom(a, "a rolling cap", old.Counted, c.Counted)
 			}
 		}

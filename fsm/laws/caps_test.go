@@ -58,7 +58,21 @@ func (g *generator) caps(a *action) bool {
 			a.Terms.Caps = append(a.Terms.Caps, g.calendarCap(period))
 		}
 	}
+	g.partUsed(a)
 	return true
+}
+
+// partUsed may let some of an action's caps start with a count.
+func (g *generator) partUsed(a *action) {
+	if !g.follows(format.Version14) || !g.uses("part-used caps") {
+		return
+	}
+	if window := a.Caps[0].Window; window != 0 {
+		a.Terms.UsedCaps = append(a.Terms.UsedCaps, format.UsedCap{Window: window, Used: g.amount() - 1})
+	}
+	if len(a.Terms.Caps) > 0 {
+		a.Terms.UsedCaps = append(a.Terms.UsedCaps, format.UsedCap{Period: pick(g, a.Terms.Caps...).Period, Used: g.amount() - 1})
+	}
 }
 
 func (g *generator) calendarCap(period format.Period) format.CalendarCap {

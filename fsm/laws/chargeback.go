@@ -66,6 +66,18 @@ func (j *Judge) oweWithoutCharge(c *change, debt int64, ofCredit bool) {
 	}
 }
 
+// followPastPayment judges a payment from another system. It moves nothing, so it counts like a
+// credit that has left the account again by no charge of ours.
+func (j *Judge) followPastPayment(c *change) {
+	if c.entry.Kind != format.EntryPastPayment {
+		return
+	}
+	if c.amount != 0 || c.toPlain != 0 {
+		j.report(2, c.account, "a past payment moves money", "gets %d", c.toPlain)
+	}
+	c.paidOut += c.entry.Asked
+}
+
 // collects reports whether a chargeback takes credit that has come back, in place of its debt.
 func collects(e *format.Entry) bool {
 	parts := e.More().Parts

@@ -20,7 +20,7 @@ type choice struct {
 }
 
 var choices = []choice{
-	{format.KindCredit, "credit", 4, func(g *generator, a *action) bool { return g.credit(a) && g.opening(a) }},
+	{format.KindCredit, "credit", 4, func(g *generator, a *action) bool { return g.credit(a) && g.opening(a) && g.past(a) }},
 	{format.KindBoundedCredit, "bounded credit", 1, func(g *generator, a *action) bool { return g.credit(a) && g.bound(a, 40) }},
 	{format.KindDebit, "debit", 8, (*generator).debit},
 	{format.KindBoundedDebit, "bounded debit", 1, func(g *generator, a *action) bool { return g.spend(a) && g.bound(a, 5) }},
@@ -195,6 +195,12 @@ func (g *generator) opening(a *action) bool {
 	return true
 }
 
+// past may make a credit a payment that another system has booked.
+func (g *generator) past(a *action) bool {
+	a.Terms.AlreadyBooked = !a.Terms.OpeningBalance && g.follows(format.Version14) && g.uses("past payments") && g.oneIn(2)
+	return true
+}
+
 func (g *generator) payee(a *action) bool {
 	a.Credit = []byte("b")
 	if a.account == "b" {
@@ -213,7 +219,7 @@ func (g *generator) reverse(a *action) bool {
 	a.excess = m.excess
 	a.account = m.account
 	a.Terms.InParts = g.uses("refunds in parts")
-	a.Amount = orZero(g, "refunds in parts", 1+g.Int64N(max(1, g.pair.first.entryOf(a).Amount)))
+	a.Amount = orZero(g, "refunds in parts", 1+g.Int64N(max(1, format.OriginalOf(g.pair.first.entryOf(a)).Amount)))
 	return true
 }
 

@@ -226,7 +226,8 @@ func (g *generator) add(s step) {
 		switch e := &g.pair.first.entries[results[i].Sequence-1]; {
 		case a.Kind == format.KindGrant:
 			g.grants = append(g.grants, a.ID)
-		case e.Amount > 0 && e.More().Grant == nil && e.Kind != format.EntryReversal, a.Kind == format.KindChargeback:
+		case e.Amount > 0 && e.More().Grant == nil && e.Kind != format.EntryReversal, a.Kind == format.KindChargeback,
+			e.Kind == format.EntryPastPayment:
 			g.movements = append(g.movements, action{of: string(a.ID), account: a.account})
 			if e.More().Excess > 0 {
 				g.movements = append(g.movements, action{of: string(a.ID), account: a.account, excess: true})

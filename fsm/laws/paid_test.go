@@ -61,7 +61,7 @@ func (r *run) paymentsOf(id string) (payments []*format.Entry) {
 	for i := range r.entries {
 		switch e := &r.entries[i]; {
 		case e.CreditSlot != account.Slot, e.More().WriteOff, e.More().Grant != nil && e.More().Grant.Free:
-		case e.Kind == format.EntryCredit, e.Kind == format.EntryTopUpSucceeded,
+		case e.Kind == format.EntryCredit, e.Kind == format.EntryPastPayment, e.Kind == format.EntryTopUpSucceeded,
 			e.Kind == format.EntryGrantCreated, e.Kind == format.EntryGrantScheduled, e.Kind == format.EntryAllowanceGranted:
 			payments = append(payments, e)
 		}

@@ -1,6 +1,7 @@
 package laws
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
@@ -140,7 +141,7 @@ func formatOption(name string, v reflect.Value) string {
 	case []byte:
 		return "=" + string(value)
 	case format.Period:
-		return "=" + [...]string{"", "day", "week", "month", "year", "fixed"}[value]
+		return "=" + cmp.Or(format.PeriodNames[value], "fixed")
 	case format.TopUpOutcome:
 		return "=" + [...]string{"", "succeeded", "declined", "unknown"}[value]
 	}

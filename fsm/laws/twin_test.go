@@ -180,6 +180,7 @@ func (p *pair) repeat(like action) {
 	// These are commands, not terms.
 	if a.Terms != nil {
 		a.Terms.Resume, a.Terms.RetryCard, a.Terms.CollectDebt = false, false, false
+		a.Terms.UsedCaps = nil
 	}
 	if a.Kind == format.KindSetAllowance {
 		a.Terms.Allowance.Now = false

@@ -304,7 +304,7 @@ var entryNames = map[EntryKind]string{
 	EntryAllowanceSet: "allowance set", EntryAllowanceGranted: "allowance", EntryGrantCarried: "carried", EntryCapAlert: "alert",
 	EntryDebtPaid: "debt paid", EntryPayout: "payout", EntryChargeback: "chargeback",
 	EntryCodeCapsSet: "caps set", EntryCapExtraAdded: "extra", EntryCapRefused: "refusal", EntryBalanceRecovered: "recovered",
-	EntryTopUpHeldBack: "held back",
+	EntryTopUpHeldBack: "held back", EntryPastPayment: "past payment",
 }
 
 func (st *story) formatEntry(e *Entry) string {

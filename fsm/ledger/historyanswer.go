@@ -42,6 +42,8 @@ func (s *State) setFoundInUnit(unit []Operation, entries []*Entry) {
 		switch {
 		case op.Kind == KindCharge && isOfStep(e), e.BeginsCharge() && op.IsStep():
 			op.Found.Same = s.isSameJob(op, e) && repeats(op, e)
+		case e.Kind == EntryPastPayment:
+			op.Found.Same = len(unit) == 1 && ids.Redelivers(op, e.Fingerprint.Content)
 		case e.Fingerprint != Fingerprint{}:
 			if contents == nil {
 				contents = ids.Contents(unit)

@@ -5,7 +5,7 @@ import . "github.com/ballastdb/ballast/fsm/format"
 // kinds has the rule that decides each kind of operation. docs/reference/results.md documents the
 // order of its checks. Package format has the kind's number and fields.
 var kinds = [256]func(u *unit, r *request){
-	KindCredit:        (*unit).evaluateMovement,
+	KindCredit:        (*unit).evaluateCredit,
 	KindDebit:         (*unit).evaluateMovement,
 	KindTransfer:      (*unit).evaluateMovement,
 	KindUpTo:          (*unit).evaluateUpTo,

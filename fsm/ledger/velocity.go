@@ -16,6 +16,7 @@ func (u *unit) evaluateSetVelocity(r *request) {
 	default:
 		if was := u.capTermsOf(t, only); u.mergeCaps(r, t, &was) {
 			u.setCaps(r, t)
+			u.startUsedCaps(r, t)
 			u.tellRemoved(r, was.removedIn(new(u.capTermsOf(t, only))))
 		}
 	}

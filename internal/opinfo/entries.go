@@ -42,6 +42,8 @@ var entryKinds = map[ballastv1.EntryKind]EntryKind{
 	ballastv1.EntryKind_ENTRY_KIND_CHARGEBACK: {Reversible: true},
 	ballastv1.EntryKind_ENTRY_KIND_DEBT_PAID:  {Automatic: true},
 
+	ballastv1.EntryKind_ENTRY_KIND_PAST_PAYMENT: {Reversible: true, Payment: true},
+
 	ballastv1.EntryKind_ENTRY_KIND_LEDGER_CREATED:  {},
 	ballastv1.EntryKind_ENTRY_KIND_ACCOUNT_CREATED: {},
 	ballastv1.EntryKind_ENTRY_KIND_ACCOUNT_CLOSED:  {},

@@ -123,10 +123,12 @@ var requests = table{
 		"id": OperationID, "issued_at": Instant, "event_time": Instant, "reference": Plain, "if_version": Plain, "code_name": Plain,
 		"if_labels": Plain,
 	}},
-	"VelocityCap": {fields: fields{"window": Duration | Required, "limit": Money | Required}},
-	"CalendarCap": {fields: fields{"period": Plain | Required, "limit": Money | Required, "timezone": Plain, "from": Plain}},
-	"TopUpOffer":  {fields: fields{"amount": Money | Required, "price": Money | InCurrency | Required, "currency": Plain}},
-	"TopUpCount":  {fields: fields{"window": Duration | Required, "limit": Plain | Required}},
+	"VelocityCap": {fields: fields{"window": Duration | Required, "limit": Money | Required, "already_used": Money}},
+	"CalendarCap": {fields: fields{
+		"period": Plain | Required, "limit": Money | Required, "timezone": Plain, "from": Plain, "already_used": Money,
+	}},
+	"TopUpOffer": {fields: fields{"amount": Money | Required, "price": Money | InCurrency | Required, "currency": Plain}},
+	"TopUpCount": {fields: fields{"window": Duration | Required, "limit": Plain | Required}},
 
 	"ListLedgersRequest":  {fields: fields{"name": Plain}}, // the answer leaves out other ledgers
 	"GetAccountsRequest":  {fields: fields{"ids": Account | Required}},

@@ -15,6 +15,9 @@ import (
 var since = map[protoreflect.Name]map[protoreflect.Name]uint32{
 	"Operation":      {"write_off": 14},
 	"SetTopUpPolicy": {"retry_card": 14, "collect_debt": 14},
+	"Credit":         {"already_booked": 14},
+	"CalendarCap":    {"already_used": 14},
+	"VelocityCap":    {"already_used": 14},
 }
 
 // Need is the cluster version that a request needs, and the path of the field that needs it. The

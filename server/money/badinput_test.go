@@ -148,6 +148,8 @@ var badFields = map[string][]any{
 	"CalendarCap.period": {"", "24h", "Day"}, "CalendarCap.limit": badPart, "CalendarCap.timezone": badZone, "CalendarCap.from": badFrom,
 	"CalendarCap.alert_percent": badPercent,
 
+	"Credit.already_booked": Anything, "CalendarCap.already_used": badPart, "VelocityCap.already_used": badPart,
+
 	"Hold.no_grants": Anything, "RevokeGrant.amount": badAmount, "RevokeGrant.refund": badPart, "RevokeGrant.currency": badCurrency,
 	"CreateGrant.price": badAmount, "CreateGrant.currency": badCurrency, "SetAllowance.price": badPart, "SetAllowance.currency": badCurrency,
 	"Payout.account": badAccount, "Payout.amount": badAmount, "Payout.all": {true}, // together with an amount

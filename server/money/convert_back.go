@@ -25,7 +25,9 @@ func fillMovement(p *ballastv1.Operation, o *format.Operation, t *format.Terms) 
 	debit, credit, hold := string(o.Debit), string(o.Credit), string(o.Hold)
 	switch o.Kind {
 	case format.KindCredit:
-		p.Kind = &ballastv1.Operation_Credit{Credit: &ballastv1.Credit{Account: credit, Amount: o.Amount, OpeningBalance: t.OpeningBalance}}
+		p.Kind = &ballastv1.Operation_Credit{Credit: &ballastv1.Credit{
+			Account: credit, Amount: o.Amount, OpeningBalance: t.OpeningBalance, AlreadyBooked: t.AlreadyBooked,
+		}}
 	case format.KindDebit:
 		p.Kind = &ballastv1.Operation_Debit{Debit: &ballastv1.Debit{
 			Account: debit, Amount: o.Amount, Overrun: t.Overrun, OpeningBalance: t.OpeningBalance,

@@ -25,6 +25,7 @@ func (r *operationReader) setVelocity(v *ballastv1.SetVelocity) error {
 			return &format.FieldError{Field: "caps", Problem: "want windows of 1 second to 400 days, found 0"}
 		}
 		op.Caps[i] = format.Cap{Window: c.GetWindow(), Limit: c.GetLimit()}
+		r.addUsed(c.GetWindow(), 0, c.AlreadyUsed)
 	}
 	if n := len(v.GetCalendarCaps()); n > format.MaxAllCaps {
 		return &format.FieldError{Field: "calendar_caps", Problem: fmt.Sprintf("want at most %d, found %d", format.MaxAllCaps, n)}
@@ -48,7 +49,24 @@ func (r *operationReader) addCalendarCap(p *ballastv1.CalendarCap) error {
 		c.AlertPercent = narrow(percent)
 	}
 	r.terms.Caps = append(r.terms.Caps, c)
+	r.addUsed(0, schedule.Period, p.AlreadyUsed)
 	return cmp.Or(scheduleErr, alertsErr)
+}
+
+func (r *operationReader) addUsed(window int64, period format.Period, used *int64) {
+	if used != nil {
+		r.terms.UsedCaps = append(r.terms.UsedCaps, format.UsedCap{Window: window, Period: period, Used: *used})
+	}
+}
+
+// fillUsed adds the counts with which caps start. calendar has the caps of t, in their order.
+func fillUsed(t *format.Terms, rolling []*ballastv1.VelocityCap, calendar []*ballastv1.CalendarCap) {
+	for _, c := range rolling {
+		c.AlreadyUsed = t.AlreadyUsed(c.GetWindow(), 0)
+	}
+	for i, c := range calendar {
+		c.AlreadyUsed = t.AlreadyUsed(0, t.Caps[i].Period)
+	}
 }
 
 // windowsOf converts the schedule of a cap.
@@ -82,6 +100,7 @@ func setVelocityProto(o *format.Operation, t *format.Terms) *ballastv1.SetVeloci
 		c.From = fromAsSent(&t.Caps[i].Schedule)
 		p.CalendarCaps = append(p.CalendarCaps, c)
 	}
+	fillUsed(t, p.GetCaps(), p.GetCalendarCaps())
 	return p
 }
 
@@ -145,6 +164,7 @@ func fillCaps(p *ballastv1.Entry, e *fsm.StatementEntry) {
 		for i := range t.Caps {
 			p.CalendarCaps = append(p.CalendarCaps, calendarCapProto(&t.Caps[i]))
 		}
+		fillUsed(t, p.GetCaps(), p.GetCalendarCaps())
 		if t.HasOnly {
 			p.Only, p.OnlyNumbers, refusedCode = namedCodes(e, &t.Only), slices.Clone(t.Only.List()), e.Code
 		}

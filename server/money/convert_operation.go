@@ -91,7 +91,7 @@ func (r *operationReader) kind(p *ballastv1.Operation) (err error) {
 	switch k := p.GetKind().(type) {
 	case *ballastv1.Operation_Credit:
 		op.Kind, op.Credit, op.Amount = format.KindCredit, r.bytes(k.Credit.GetAccount()), k.Credit.GetAmount()
-		t.OpeningBalance = k.Credit.GetOpeningBalance()
+		t.OpeningBalance, t.AlreadyBooked = k.Credit.GetOpeningBalance(), k.Credit.GetAlreadyBooked()
 	case *ballastv1.Operation_Debit:
 		op.Kind, op.Debit, op.Amount = format.KindDebit, r.bytes(k.Debit.GetAccount()), k.Debit.GetAmount()
 		t.Overrun, t.OpeningBalance = k.Debit.GetOverrun(), k.Debit.GetOpeningBalance()
@@ -255,6 +255,9 @@ func (r *operationReader) setTopUpPolicy(p *ballastv1.SetTopUpPolicy) error {
 		op.Caps[0] = format.Cap{Window: c.GetWindow(), Limit: c.GetLimit()}
 	}
 	if c := p.GetSumCap(); c != nil {
+		if c.AlreadyUsed != nil {
+			return &format.FieldError{Field: "already_used", Problem: "want none in sum_cap, because only an account's caps can start part-used"}
+		}
 		if c.GetWindow() == 0 {
 			return &format.FieldError{Field: "sum_cap", Problem: "want a window of 1 second to 400 days"}
 		}

@@ -335,8 +335,10 @@ func TestAnswersAreFilledCompletely(t *testing.T) {
 		fields := m.ProtoReflect().Descriptor().Fields()
 		for i := range fields.Len() {
 			// Only operations have the first three, entriesProto adds the next two, and
-			// GetTopUpPolicy the last.
-			others := []protoreflect.Name{"merge", "remove", "keep_off", "replace", "inherited_code", "inherited_code_name", "as_read"}
+			// GetTopUpPolicy as_read. TestCapsStartPartUsed in cmd/ballast checks the last.
+			others := []protoreflect.Name{
+				"merge", "remove", "keep_off", "replace", "inherited_code", "inherited_code_name", "as_read", "already_used",
+			}
 			if !m.ProtoReflect().Has(fields.Get(i)) && !slices.Contains(others, fields.Get(i).Name()) {
 				t.Errorf("%s is left empty", fields.Get(i).FullName())
 			}

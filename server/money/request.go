@@ -255,6 +255,9 @@ func checkTogether(operations []*ballastv1.Operation) *outcome.Failure {
 		if group++; group > format.MaxGroup {
 			return outcome.Invalid("operations[%d].linked: want at most %d operations in a group, found more", i, format.MaxGroup)
 		}
+		if p.GetCredit().GetAlreadyBooked() && (group > 1 || p.GetLinked()) {
+			return outcome.Invalid("operations[%d].already_booked: want a past payment outside a group, so that a redelivery matches it", i)
+		}
 		if !p.GetLinked() {
 			group = 0
 		}

@@ -121,6 +121,9 @@ func (c *cell) invent(r *rand.Rand) *change {
 		if c.noTopUps && op.GetSetTopUpPolicy() != nil || count > 1 && op.GetSetAllowance().GetProrate() {
 			continue
 		}
+		if count > 1 && op.GetCredit().GetAlreadyBooked() {
+			continue
+		}
 		// An id has one content, and the first id of a group must be its key.
 		if opinfo.DeriveID(op) {
 			if c.derivedIDs[op.GetId()] || made.watched || count > 1 && len(made.ops) == 0 {

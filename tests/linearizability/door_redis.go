@@ -47,7 +47,7 @@ func redisCommand(op *ballastv1.Operation, key string) []any {
 	plainCapture := capture != nil && capture.GetCreditAccount() == "" && !capture.GetLast() && !capture.GetOverrun()
 	switch {
 	case op.GetIfVersion() != 0, op.GetCode() != 0:
-	case credit != nil:
+	case credit != nil && !credit.GetAlreadyBooked():
 		return []any{"INCRBY", withID(credit.GetAccount()), credit.GetAmount()}
 	case debit != nil && !debit.GetOverrun():
 		return []any{"DECRBY", withID(debit.GetAccount()), debit.GetAmount()}

@@ -20,7 +20,9 @@ var kinds = []struct {
 	weight int
 	draw   func(*drawer) proto.Message
 }{
-	{20, func(d *drawer) proto.Message { return &ballastv1.Credit{Account: d.payee(), Amount: 2 * d.amount()} }},
+	{22, func(d *drawer) proto.Message {
+		return &ballastv1.Credit{Account: d.payee(), Amount: 2 * d.amount(), AlreadyBooked: d.chance(10)}
+	}},
 	{22, func(d *drawer) proto.Message {
 		return &ballastv1.Debit{Account: d.spender(), Amount: d.amount(), Overrun: d.chance(20)}
 	}},
@@ -211,11 +213,13 @@ var kinds = []struct {
 		caps := &ballastv1.SetVelocity{Account: d.spender(), Replace: d.replace()}
 		if caps.Only = d.cappedCodes(); caps.Only == nil && d.chance(25) {
 			caps.Caps = []*ballastv1.VelocityCap{{Window: int64(24 * time.Hour), Limit: 10 * d.amount()}}
+			caps.Caps[0].AlreadyUsed = sometimes(d, 25, new(d.amount()))
 		}
 		if d.chance(60) {
 			caps.CalendarCaps = []*ballastv1.CalendarCap{
 				{Period: "day", Limit: 15 * d.amount(), From: d.periodBefore(24 * time.Hour), AlertPercent: sometimes(d, 50, uint32(50))},
 			}
+			caps.CalendarCaps[0].AlreadyUsed = sometimes(d, 25, new(d.amount()))
 			caps.CalendarCaps[0].Alerts = sometimes(d, 30, []uint32{20, 50, 100})
 			if caps.CalendarCaps[0].Alerts == nil { // the model does not know which alerts would be dropped
 				caps.Replace = new(true)

@@ -50,6 +50,8 @@ func (s Style) detail(e *ballastv1.Entry) (joint, text string) {
 		return " ", join(", ", "for "+s.TopUp(e.GetTopUp(), scale), s.decline(e.GetTopUp()))
 	case e.GetTopUp().GetAmount() != 0 && e.GetAmount() == 0:
 		return " ", "for " + s.TopUp(e.GetTopUp(), scale)
+	case kind == ballastv1.EntryKind_ENTRY_KIND_PAST_PAYMENT:
+		return " ", "of " + s.Amount(e.GetAsked(), scale)
 	case e.GetHeldBack() != nil:
 		return ": ", s.heldBack(e.GetHeldBack())
 	case e.GetExcess() != 0:

@@ -121,6 +121,8 @@ func (s Style) changeOfAccount(e *ballastv1.Entry) string {
 			return "an id that was " + KindInWords(e)
 		}
 		return account + " is " + freezeInWords(e.GetFreeze())
+	case ballastv1.EntryKind_ENTRY_KIND_PAST_PAYMENT:
+		return "past payment of " + s.Amount(e.GetAsked(), scale) + " to " + account + ", booked in another system"
 	case ballastv1.EntryKind_ENTRY_KIND_ACCOUNT_CLOSED:
 		return account + " is closed"
 	case ballastv1.EntryKind_ENTRY_KIND_LOW_BALANCE_SET:

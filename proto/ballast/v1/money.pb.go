@@ -253,6 +253,8 @@ const (
 	// A top-up is due, and has begun to wait for a cap of its policy, the ceiling or room for its
 	// grant. This is automatic: the operation id is "top-up-held-back".
 	EntryKind_ENTRY_KIND_TOP_UP_HELD_BACK EntryKind = 46
+	// A payment that another system has booked. Nothing moved: the payment's amount is in `asked`.
+	EntryKind_ENTRY_KIND_PAST_PAYMENT EntryKind = 47
 )
 
 // Enum value maps for EntryKind.
@@ -305,6 +307,7 @@ var (
 		44: "ENTRY_KIND_LABELS_SET",
 		45: "ENTRY_KIND_BALANCE_RECOVERED",
 		46: "ENTRY_KIND_TOP_UP_HELD_BACK",
+		47: "ENTRY_KIND_PAST_PAYMENT",
 	}
 	EntryKind_value = map[string]int32{
 		"ENTRY_KIND_UNSPECIFIED":       0,
@@ -354,6 +357,7 @@ var (
 		"ENTRY_KIND_LABELS_SET":        44,
 		"ENTRY_KIND_BALANCE_RECOVERED": 45,
 		"ENTRY_KIND_TOP_UP_HELD_BACK":  46,
+		"ENTRY_KIND_PAST_PAYMENT":      47,
 	}
 )
 
@@ -2215,7 +2219,8 @@ type Entry struct {
 	Reference string `protobuf:"bytes,12,opt,name=reference,proto3" json:"reference,omitempty"`
 	// Entries of a hold: the change to the hold.
 	Hold *HoldChange `protobuf:"bytes,13,opt,name=hold,proto3" json:"hold,omitempty"`
-	// Up-to transfers, extra room, and a cap's refusal: the requested amount, minor units.
+	// Up-to transfers, extra room, a cap's refusal, and a past payment: the requested amount, minor
+	// units.
 	Asked int64 `protobuf:"varint,14,opt,name=asked,proto3" json:"asked,omitempty"`
 	// Reversals: sequence number of the entry that was reversed.
 	ReversedSequence uint64 `protobuf:"varint,15,opt,name=reversed_sequence,json=reversedSequence,proto3" json:"reversed_sequence,omitempty"`
@@ -6787,8 +6792,7 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\x16ACCOUNT_STATUS_IN_DEBT\x10\x02\x12\x19\n" +
 	"\x15ACCOUNT_STATUS_CLOSED\x10\x03\x12\x17\n" +
 	"\x13ACCOUNT_STATUS_OPEN\x10\x04\x12\x1c\n" +
-	"\x18ACCOUNT_STATUS_SUSPENDED\x10\x05*\xea\n" +
-	"\n" +
+	"\x18ACCOUNT_STATUS_SUSPENDED\x10\x05*\x87\v\n" +
 	"\tEntryKind\x12\x1a\n" +
 	"\x16ENTRY_KIND_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11ENTRY_KIND_CREDIT\x10\x01\x12\x14\n" +
@@ -6837,7 +6841,8 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\x16ENTRY_KIND_CAP_REFUSED\x10+\x12\x19\n" +
 	"\x15ENTRY_KIND_LABELS_SET\x10,\x12 \n" +
 	"\x1cENTRY_KIND_BALANCE_RECOVERED\x10-\x12\x1f\n" +
-	"\x1bENTRY_KIND_TOP_UP_HELD_BACK\x10.*n\n" +
+	"\x1bENTRY_KIND_TOP_UP_HELD_BACK\x10.\x12\x1b\n" +
+	"\x17ENTRY_KIND_PAST_PAYMENT\x10/*n\n" +
 	"\n" +
 	"GroupPlace\x12\x1b\n" +
 	"\x17GROUP_PLACE_UNSPECIFIED\x10\x00\x12\x15\n" +

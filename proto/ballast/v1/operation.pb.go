@@ -1193,8 +1193,12 @@ type Credit struct {
 	// The amount is a balance from another system, or raises such a balance. It is not a sale, and it
 	// is earned when it is spent. Only writers and operators may set it.
 	OpeningBalance bool `protobuf:"varint,3,opt,name=opening_balance,json=openingBalance,proto3" json:"opening_balance,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Another system has booked this payment, and the opening balance includes it, so nothing moves.
+	// A later credit with its id, account and amount is a repeat. A reversal or a chargeback treats it
+	// as a credit. Not together with `opening_balance`, and not in a group.
+	AlreadyBooked bool `protobuf:"varint,4,opt,name=already_booked,json=alreadyBooked,proto3" json:"already_booked,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Credit) Reset() {
@@ -1244,6 +1248,13 @@ func (x *Credit) GetAmount() int64 {
 func (x *Credit) GetOpeningBalance() bool {
 	if x != nil {
 		return x.OpeningBalance
+	}
+	return false
+}
+
+func (x *Credit) GetAlreadyBooked() bool {
+	if x != nil {
+		return x.AlreadyBooked
 	}
 	return false
 }
@@ -2111,7 +2122,10 @@ type VelocityCap struct {
 	// Nanoseconds, 1 second to 400 days.
 	Window int64 `protobuf:"varint,1,opt,name=window,proto3" json:"window,omitempty"`
 	// The highest sum, minor units, at least 0.
-	Limit         int64 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
+	Limit int64 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
+	// Start the cap afresh with this count, as if that much had just been spent. Minor units, at
+	// least 0. Reads never have it, and a top-up policy does not take it.
+	AlreadyUsed   *int64 `protobuf:"varint,3,opt,name=already_used,json=alreadyUsed,proto3,oneof" json:"already_used,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2156,6 +2170,13 @@ func (x *VelocityCap) GetWindow() int64 {
 func (x *VelocityCap) GetLimit() int64 {
 	if x != nil {
 		return x.Limit
+	}
+	return 0
+}
+
+func (x *VelocityCap) GetAlreadyUsed() int64 {
+	if x != nil && x.AlreadyUsed != nil {
+		return *x.AlreadyUsed
 	}
 	return 0
 }
@@ -3478,7 +3499,10 @@ type CalendarCap struct {
 	// Up to 4 such shares, in place of `alert_percent`, which is then the lowest. [0]: no alert.
 	// Empty: `alert_percent` replaces only that share, and the others stay. Reads have it if there
 	// are such others, and an entry also if its operation had it.
-	Alerts        []uint32 `protobuf:"varint,6,rep,packed,name=alerts,proto3" json:"alerts,omitempty"`
+	Alerts []uint32 `protobuf:"varint,6,rep,packed,name=alerts,proto3" json:"alerts,omitempty"`
+	// Start the cap afresh with this count in its present window. Minor units, at least 0. Reads never
+	// have it.
+	AlreadyUsed   *int64 `protobuf:"varint,7,opt,name=already_used,json=alreadyUsed,proto3,oneof" json:"already_used,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3553,6 +3577,13 @@ func (x *CalendarCap) GetAlerts() []uint32 {
 		return x.Alerts
 	}
 	return nil
+}
+
+func (x *CalendarCap) GetAlreadyUsed() int64 {
+	if x != nil && x.AlreadyUsed != nil {
+		return *x.AlreadyUsed
+	}
+	return 0
 }
 
 // CreateGrant credits an account with a grant: credit that can end, and is spent before the plain
@@ -5097,11 +5128,12 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\rIfLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x06\n" +
-	"\x04kind\"c\n" +
+	"\x04kind\"\x8a\x01\n" +
 	"\x06Credit\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\x03R\x06amount\x12'\n" +
-	"\x0fopening_balance\x18\x03 \x01(\bR\x0eopeningBalance\"|\n" +
+	"\x0fopening_balance\x18\x03 \x01(\bR\x0eopeningBalance\x12%\n" +
+	"\x0ealready_booked\x18\x04 \x01(\bR\ralreadyBooked\"|\n" +
 	"\x05Debit\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\x03R\x06amount\x12\x18\n" +
@@ -5182,10 +5214,12 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06period\x18\x02 \x01(\tR\x06period\x12\x16\n" +
 	"\x06amount\x18\x03 \x01(\x03R\x06amount\x12\x12\n" +
-	"\x04only\x18\x04 \x03(\tR\x04only\";\n" +
+	"\x04only\x18\x04 \x03(\tR\x04only\"t\n" +
 	"\vVelocityCap\x12\x16\n" +
 	"\x06window\x18\x01 \x01(\x03R\x06window\x12\x14\n" +
-	"\x05limit\x18\x02 \x01(\x03R\x05limit\"j\n" +
+	"\x05limit\x18\x02 \x01(\x03R\x05limit\x12&\n" +
+	"\falready_used\x18\x03 \x01(\x03H\x00R\valreadyUsed\x88\x01\x01B\x0f\n" +
+	"\r_already_used\"j\n" +
 	"\rSetLowBalance\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x1c\n" +
 	"\tthreshold\x18\x02 \x01(\x03R\tthreshold\x12!\n" +
@@ -5292,14 +5326,16 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\x05final\x18\x04 \x01(\bH\x00R\x05final\x88\x01\x01\x12\x1b\n" +
 	"\x06reason\x18\x05 \x01(\tH\x01R\x06reason\x88\x01\x01B\b\n" +
 	"\x06_finalB\t\n" +
-	"\a_reason\"\xa8\x01\n" +
+	"\a_reason\"\xe1\x01\n" +
 	"\vCalendarCap\x12\x16\n" +
 	"\x06period\x18\x01 \x01(\tR\x06period\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\x03R\x05limit\x12\x1a\n" +
 	"\btimezone\x18\x03 \x01(\tR\btimezone\x12\x12\n" +
 	"\x04from\x18\x04 \x01(\tR\x04from\x12#\n" +
 	"\ralert_percent\x18\x05 \x01(\rR\falertPercent\x12\x16\n" +
-	"\x06alerts\x18\x06 \x03(\rR\x06alerts\"\xee\x02\n" +
+	"\x06alerts\x18\x06 \x03(\rR\x06alerts\x12&\n" +
+	"\falready_used\x18\a \x01(\x03H\x00R\valreadyUsed\x88\x01\x01B\x0f\n" +
+	"\r_already_used\"\xee\x02\n" +
 	"\vCreateGrant\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\x03R\x06amount\x12\x1d\n" +
@@ -5722,6 +5758,7 @@ func file_ballast_v1_operation_proto_init() {
 	file_ballast_v1_operation_proto_msgTypes[6].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[8].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[11].OneofWrappers = []any{}
+	file_ballast_v1_operation_proto_msgTypes[13].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[17].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[18].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[20].OneofWrappers = []any{}
@@ -5729,6 +5766,7 @@ func file_ballast_v1_operation_proto_init() {
 	file_ballast_v1_operation_proto_msgTypes[24].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[25].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[28].OneofWrappers = []any{}
+	file_ballast_v1_operation_proto_msgTypes[29].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[30].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[32].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[33].OneofWrappers = []any{}

@@ -103,7 +103,8 @@ func (b *Books) recount(m *movement, overrun bool) Answer {
 	return Answer{Code: applied}
 }
 
-// setCaps replaces a list of caps. One that the account had before keeps its count.
+// setCaps replaces a list of caps. One that the account had before keeps its count, unless
+// the operation names one.
 func (b *Books) setCaps(op *ballastv1.SetVelocity) Answer {
 	a, code := b.toChange(op.GetAccount(), false)
 	if a == nil {
@@ -112,23 +113,26 @@ func (b *Books) setCaps(op *ballastv1.SetVelocity) Answer {
 	if dropsFromCaps(op, &a.caps) {
 		return refuse(dropsTerms)
 	}
-	keep := func(c spendingCap, limit, start int64, total bool) spendingCap {
+	keep := func(c spendingCap, limit, start int64, total bool, used *int64) spendingCap {
 		if c.since == 0 || c.total != total {
 			c = spendingCap{since: b.nextSerial(), start: start, total: total}
+		}
+		if used != nil {
+			c.since, c.used = b.nextSerial(), *used
 		}
 		c.limit = limit
 		return c
 	}
 	var rolling, calendar spendingCap
 	for _, c := range op.GetCaps() {
-		rolling = keep(a.rolling, c.GetLimit(), 0, false)
+		rolling = keep(a.rolling, c.GetLimit(), 0, false, c.AlreadyUsed)
 	}
 	for _, c := range op.GetCalendarCaps() {
 		start, total := int64(0), c.GetPeriod() == "total"
 		if !total {
 			start = periodStart(c.GetFrom(), day, b.now)
 		}
-		calendar = keep(*a.calendarFor(op.GetOnly()), c.GetLimit(), start, total)
+		calendar = keep(*a.calendarFor(op.GetOnly()), c.GetLimit(), start, total, c.AlreadyUsed)
 	}
 	if *a.calendarFor(op.GetOnly()) = calendar; len(op.GetOnly()) > 0 {
 		return b.changed(a, ballastv1.EntryKind_ENTRY_KIND_CODE_CAPS_SET)

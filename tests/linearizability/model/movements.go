@@ -56,6 +56,9 @@ func (m *movement) chargeCode() uint32 {
 // pay decides credits, debits, transfers and their partial forms.
 func (b *Books) pay(op *ballastv1.Operation, sequence uint64) Answer {
 	m := movementOf(op)
+	if op.GetCredit().GetAlreadyBooked() {
+		return b.enterPastPayment(m, op.GetIfVersion(), sequence)
+	}
 	m.code = op.GetCode()
 	if code := b.checkAccounts(&m, op.GetIfVersion()); code != applied {
 		return refuse(code)
@@ -76,6 +79,22 @@ func (b *Books) pay(op *ballastv1.Operation, sequence uint64) Answer {
 		}
 	}
 	return b.move(m, sequence)
+}
+
+// enterPastPayment moves nothing, but the payment can be reversed like a credit.
+func (b *Books) enterPastPayment(m movement, ifVersion, sequence uint64) Answer {
+	a, code := b.toChange(m.to, true)
+	switch {
+	case b.accounts[m.to] != nil && ifVersion != 0 && ifVersion != b.versionOf(m.to):
+		return refuse(ballastv1.ResultCode_RESULT_CODE_VERSION_MISMATCH)
+	case a == nil:
+		return refuse(code)
+	case sequence != 0:
+		b.movements[sequence] = m
+	}
+	answer := b.changed(a, ballastv1.EntryKind_ENTRY_KIND_PAST_PAYMENT)
+	answer.Amount = m.amount
+	return answer
 }
 
 func movementOf(op *ballastv1.Operation) movement {

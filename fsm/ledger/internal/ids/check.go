@@ -133,7 +133,7 @@ func (u *Unit) checkDuplicate(m *OpState, op *format.Operation, res *format.Resu
 		p.normal = nil
 	case u.ignores(p.normal):
 		p.normal = nil
-	case op.IsAppliedElsewhere():
+	case op.IsAppliedElsewhere(), op.GetTerms().AlreadyBooked && p.normal.payload() != m.payload:
 		// A change that was refused here may have been applied by another system. If the refusal
 		// kept the id, a later attempt would apply the change a second time.
 		p.normal = nil
@@ -170,8 +170,10 @@ func (u *Unit) checkDuplicate(m *OpState, op *format.Operation, res *format.Resu
 	}
 	switch u.compare(m, op, known, &p) {
 	case other:
-		u.checkConflict(m, op, known, res)
-		return
+		if len(u.ops) > 1 || !known.applied() || !Redelivers(op, known.payload()) {
+			u.checkConflict(m, op, known, res)
+			return
+		}
 	case undecided:
 		m.verdict, *res = unsearched, format.Result{Code: format.CodeNotSearched, Attempt: op.Attempt}
 		return

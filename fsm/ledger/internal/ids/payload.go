@@ -140,3 +140,10 @@ func Contents(ops []format.Operation) []uint64 {
 	}
 	return contents
 }
+
+// Redelivers reports whether a single operation is a credit that repeats the past payment with this
+// content.
+func Redelivers(op *format.Operation, content uint64) bool {
+	isPayment := op.Kind == format.KindCredit && !op.GetTerms().OpeningBalance
+	return isPayment && payloadHash(format.AppendPayload(nil, op.AsPastPayment(), 0)) == content
+}

@@ -139,14 +139,18 @@ func admit(ops []format.Operation, states []OpState, results []format.Result) bo
 	return false
 }
 
-// invalidInGroup checks an atomic group as a whole: its size, its links, and ids or jobs that occur
-// twice. It returns the position of the first invalid operation, or -1.
+// invalidInGroup checks an atomic group as a whole: its size, its links, past payments, and ids or
+// jobs that occur twice. It returns the position of the first invalid operation, or -1.
 func invalidInGroup(ops []format.Operation, states []OpState) int {
 	if len(ops) > format.MaxGroup {
 		return format.MaxGroup
 	}
 	if last := len(ops) - 1; ops[last].Linked {
 		return last
+	}
+	// The group would be part of the payment's content, so no redelivery could match it.
+	if i := slices.IndexFunc(ops, func(op format.Operation) bool { return op.GetTerms().AlreadyBooked }); i >= 0 {
+		return i
 	}
 	if i := repeated(len(ops), func(i int) key { return states[i].key }); i > 0 {
 		return i

@@ -446,6 +446,9 @@ class SetCapsOptionsCap(TypedDict, total=False):
     """A duration, 1 second to 400 days. Text with a unit, such as "15m"."""
     limit: Amount
     """The highest sum, at least 0. A decimal of the ledger, such as "5.00"."""
+    already_used: Amount
+    """Start the cap afresh with this count, as if that much had just been spent. An amount, at least 0. Reads never
+    have it, and a top-up policy does not take it. A decimal of the ledger, such as "5.00"."""
 
 
 class SetCapsOptionsCalendarCap(TypedDict, total=False):
@@ -469,6 +472,9 @@ class SetCapsOptionsCalendarCap(TypedDict, total=False):
     """Up to 4 such shares, in place of `alert_percent`, which is then the lowest. [0]: no alert. Empty: `alert_percent`
     replaces only that share, and the others stay. Reads have it if there are such others, and an entry also if its
     operation had it."""
+    already_used: Amount
+    """Start the cap afresh with this count in its present window. An amount, at least 0. Reads never have it. A decimal
+    of the ledger, such as "5.00"."""
 
 
 class SetCapsOptions(TypedDict, total=False):
@@ -647,7 +653,7 @@ class GetStatementOptions(TypedDict, total=False):
     capture or a refund without a code counts under that of its hold or charge."""
     reference: str
     """Only entries with exactly this reference."""
-    kinds: Sequence[Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused", "labels_set", "balance_recovered", "top_up_held_back"]]
+    kinds: Sequence[Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused", "labels_set", "balance_recovered", "top_up_held_back", "past_payment"]]
     """Only entries of these kinds."""
     incoming: bool
     """Only entries that bring money into the account."""
@@ -954,6 +960,9 @@ class SetTopUpPolicyOptionsSumCap(TypedDict, total=False):
     """A duration, 1 second to 400 days. Text with a unit, such as "15m"."""
     limit: Amount
     """The highest sum, at least 0. A decimal of the ledger, such as "5.00"."""
+    already_used: Amount
+    """Start the cap afresh with this count, as if that much had just been spent. An amount, at least 0. Reads never
+    have it, and a top-up policy does not take it. A decimal of the ledger, such as "5.00"."""
 
 
 class SetTopUpPolicyOptionsAsRead(TypedDict, total=False):
@@ -1081,6 +1090,10 @@ class CreditOptions(TypedDict, total=False):
     opening_balance: bool
     """The amount is a balance from another system, or raises such a balance. It is not a sale, and it is earned when it
     is spent. Only writers and operators may set it."""
+    already_booked: bool
+    """Another system has booked this payment, and the opening balance includes it, so nothing moves. A later credit
+    with its id, account and amount is a repeat. A reversal or a chargeback treats it as a credit. Not together with
+    `opening_balance`, and not in a group."""
     reference: str
     """The caller's own reference, up to 255 bytes of UTF-8 without control characters."""
     code: int | str
@@ -1481,6 +1494,10 @@ class OperationCredit(TypedDict, total=False):
     opening_balance: bool
     """The amount is a balance from another system, or raises such a balance. It is not a sale, and it is earned when it
     is spent. Only writers and operators may set it."""
+    already_booked: bool
+    """Another system has booked this payment, and the opening balance includes it, so nothing moves. A later credit
+    with its id, account and amount is a repeat. A reversal or a chargeback treats it as a credit. Not together with
+    `opening_balance`, and not in a group."""
     reference: str
     """The caller's own reference, up to 255 bytes of UTF-8 without control characters."""
     code: int | str
@@ -1758,6 +1775,9 @@ class OperationSetVelocityCap(TypedDict, total=False):
     """A duration, 1 second to 400 days. Text with a unit, such as "15m"."""
     limit: Amount
     """The highest sum, at least 0. A decimal of the ledger, such as "5.00"."""
+    already_used: Amount
+    """Start the cap afresh with this count, as if that much had just been spent. An amount, at least 0. Reads never
+    have it, and a top-up policy does not take it. A decimal of the ledger, such as "5.00"."""
 
 
 class OperationSetVelocityCalendarCap(TypedDict, total=False):
@@ -1781,6 +1801,9 @@ class OperationSetVelocityCalendarCap(TypedDict, total=False):
     """Up to 4 such shares, in place of `alert_percent`, which is then the lowest. [0]: no alert. Empty: `alert_percent`
     replaces only that share, and the others stay. Reads have it if there are such others, and an entry also if its
     operation had it."""
+    already_used: Amount
+    """Start the cap afresh with this count in its present window. An amount, at least 0. Reads never have it. A decimal
+    of the ledger, such as "5.00"."""
 
 
 class OperationSetVelocity(TypedDict, total=False):
@@ -2111,6 +2134,9 @@ class OperationSetTopUpPolicySumCap(TypedDict, total=False):
     """A duration, 1 second to 400 days. Text with a unit, such as "15m"."""
     limit: Amount
     """The highest sum, at least 0. A decimal of the ledger, such as "5.00"."""
+    already_used: Amount
+    """Start the cap afresh with this count, as if that much had just been spent. An amount, at least 0. Reads never
+    have it, and a top-up policy does not take it. A decimal of the ledger, such as "5.00"."""
 
 
 class OperationSetTopUpPolicyAsRead(TypedDict, total=False):
@@ -3252,7 +3278,7 @@ class WatchOptions(TypedDict, total=False):
     """Only entries of this ledger."""
     accounts: Sequence[str]
     """Only entries that name one of these accounts, at most 100. They need not exist yet; system accounts count."""
-    kinds: Sequence[Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused", "labels_set", "balance_recovered", "top_up_held_back"]]
+    kinds: Sequence[Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused", "labels_set", "balance_recovered", "top_up_held_back", "past_payment"]]
     """Only entries of these kinds."""
     codes: Sequence[int | str]
     """Only entries with one of these caller-defined codes, at most 100. A capture or a refund without a code counts

@@ -569,6 +569,11 @@ class VelocityCap(Record):
     """The highest sum, at least 0. A decimal of the ledger, such as "5.00"."""
     limit_units: int
     """`limit` in minor units: a whole number."""
+    already_used: Decimal | None
+    """Start the cap afresh with this count, as if that much had just been spent. An amount, at least 0. Reads never
+    have it, and a top-up policy does not take it. A decimal of the ledger, such as "5.00"."""
+    already_used_units: int | None
+    """`already_used` in minor units: a whole number."""
 
 
 class CapUse(Record):
@@ -604,6 +609,11 @@ class CalendarCap(Record):
     """Up to 4 such shares, in place of `alert_percent`, which is then the lowest. [0]: no alert. Empty: `alert_percent`
     replaces only that share, and the others stay. Reads have it if there are such others, and an entry also if its
     operation had it."""
+    already_used: Decimal | None
+    """Start the cap afresh with this count in its present window. An amount, at least 0. Reads never have it. A decimal
+    of the ledger, such as "5.00"."""
+    already_used_units: int | None
+    """`already_used` in minor units: a whole number."""
 
 
 class CalendarCapUse(Record):
@@ -1275,7 +1285,7 @@ class Entry(Record):
     """Position in the journal, from 1, without gaps."""
     log_time: datetime
     """Log time."""
-    kind: Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused", "labels_set", "balance_recovered", "top_up_held_back"]
+    kind: Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused", "labels_set", "balance_recovered", "top_up_held_back", "past_payment"]
     """What it records."""
     operation_id: str
     """The operation's id."""
@@ -1303,8 +1313,8 @@ class Entry(Record):
     """The caller's reference."""
     hold: HoldChange | None
     asked: Decimal
-    """Up-to transfers, extra room, and a cap's refusal: the requested amount. A decimal of the ledger, such as
-    "5.00"."""
+    """Up-to transfers, extra room, a cap's refusal, and a past payment: the requested amount. A decimal of the ledger,
+    such as "5.00"."""
     asked_units: int
     """`asked` in minor units: a whole number."""
     reversed_sequence: int
@@ -1797,7 +1807,7 @@ class Refusal(Record):
     """Id of the operation. Empty: it had more than 16 bytes, and was refused before cluster version 2."""
     time: datetime
     """Log time of the refusal."""
-    kind: Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused", "labels_set", "balance_recovered", "top_up_held_back"]
+    kind: Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused", "labels_set", "balance_recovered", "top_up_held_back", "past_payment"]
     """The entry that it would have made."""
     result: Result
     reference: str
@@ -2470,7 +2480,7 @@ class Problem(Record):
 class WebhookEvent(Record):
     """What ballast sink webhook sends. Its id is in the header webhook-id."""
 
-    type: Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused", "labels_set", "balance_recovered", "top_up_held_back"]
+    type: Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused", "labels_set", "balance_recovered", "top_up_held_back", "past_payment"]
     """The kind of the entry."""
     timestamp: datetime
     """The log time of the entry."""

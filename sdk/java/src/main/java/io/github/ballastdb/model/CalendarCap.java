@@ -16,6 +16,8 @@ public final class CalendarCap extends Model {
   @SerializedName("from") private String from;
   @SerializedName("alert_percent") private long alertPercent;
   @SerializedName("alerts") private List<Long> alerts = List.of();
+  @SerializedName("already_used") private BigDecimal alreadyUsed;
+  @SerializedName("already_used_units") private BigInteger alreadyUsedUnits;
 
   /** "day", "week", "month", "year" or "total". A total cap has one window, which begins when the cap is set and
    * never ends. It has no <code>timezone</code> and no <code>from</code>. */
@@ -43,4 +45,11 @@ public final class CalendarCap extends Model {
    * <code>alert_percent</code> replaces only that share, and the others stay. Reads have it if there are such
    * others, and an entry also if its operation had it. */
   public List<Long> getAlerts() { return alerts; }
+
+  /** Start the cap afresh with this count in its present window. An amount, at least 0. Reads never have it. A
+   * decimal of the ledger, such as "5.00". */
+  public BigDecimal getAlreadyUsed() { return alreadyUsed; }
+
+  /** <code>already_used</code> in minor units: a whole number. */
+  public BigInteger getAlreadyUsedUnits() { return alreadyUsedUnits; }
 }

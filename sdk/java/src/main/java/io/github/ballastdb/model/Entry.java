@@ -100,7 +100,7 @@ public final class Entry extends Model {
    * top_up_succeeded, top_up_declined, top_up_unknown, top_up_cancelled, grant_created, grant_extended,
    * grant_revoked, grant_expired, allowance_set, allowance_granted, grant_carried, cap_alert, debt_paid,
    * payout, chargeback, grant_scheduled, grant_started, grant_ending, allowance_alert, code_caps_set,
-   * cap_extra_added, cap_refused, labels_set, balance_recovered, top_up_held_back. */
+   * cap_extra_added, cap_refused, labels_set, balance_recovered, top_up_held_back, past_payment. */
   public String getKind() { return kind; }
 
   /** The operation's id. */
@@ -141,8 +141,8 @@ public final class Entry extends Model {
 
   public HoldChange getHold() { return hold; }
 
-  /** Up-to transfers, extra room, and a cap's refusal: the requested amount. A decimal of the ledger, such as
-   * "5.00". */
+  /** Up-to transfers, extra room, a cap's refusal, and a past payment: the requested amount. A decimal of the
+   * ledger, such as "5.00". */
   public BigDecimal getAsked() { return asked; }
 
   /** <code>asked</code> in minor units: a whole number. */

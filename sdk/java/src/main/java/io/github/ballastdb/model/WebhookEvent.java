@@ -17,7 +17,7 @@ public final class WebhookEvent extends Model {
    * top_up_succeeded, top_up_declined, top_up_unknown, top_up_cancelled, grant_created, grant_extended,
    * grant_revoked, grant_expired, allowance_set, allowance_granted, grant_carried, cap_alert, debt_paid,
    * payout, chargeback, grant_scheduled, grant_started, grant_ending, allowance_alert, code_caps_set,
-   * cap_extra_added, cap_refused, labels_set, balance_recovered, top_up_held_back. */
+   * cap_extra_added, cap_refused, labels_set, balance_recovered, top_up_held_back, past_payment. */
   public String getType() { return type; }
 
   /** The log time of the entry. */

@@ -20,6 +20,7 @@ public final class CalendarCapParams extends Params {
   public String getFrom() { return get("from"); }
   public Long getAlertPercent() { return get("alert_percent"); }
   public List<Long> getAlerts() { return get("alerts"); }
+  public BigDecimal getAlreadyUsed() { return get("already_used"); }
 
   public static final class Builder extends Params.Builder<Builder> {
     private Builder() {}
@@ -47,6 +48,10 @@ public final class CalendarCapParams extends Params {
      * <code>alert_percent</code> replaces only that share, and the others stay. Reads have it if there are such
      * others, and an entry also if its operation had it. */
     public Builder setAlerts(List<Long> value) { return set("alerts", value); }
+
+    /** Start the cap afresh with this count in its present window. An amount, at least 0. Reads never have it. A
+     * decimal of the ledger, such as "5.00". */
+    public Builder setAlreadyUsed(BigDecimal value) { return set("already_used", value); }
 
     public CalendarCapParams build() { return new CalendarCapParams(fields()); }
   }

@@ -17,6 +17,7 @@ public final class CreditParams extends Params {
   public String getAccount() { return get("account"); }
   public BigDecimal getAmount() { return get("amount"); }
   public Boolean getOpeningBalance() { return get("opening_balance"); }
+  public Boolean getAlreadyBooked() { return get("already_booked"); }
   public String getReference() { return get("reference"); }
   public String getCode() { return get("code"); }
   public Instant getEventTime() { return get("event_time"); }
@@ -38,6 +39,11 @@ public final class CreditParams extends Params {
     /** The amount is a balance from another system, or raises such a balance. It is not a sale, and it is earned when
      * it is spent. Only writers and operators may set it. */
     public Builder setOpeningBalance(boolean value) { return set("opening_balance", value); }
+
+    /** Another system has booked this payment, and the opening balance includes it, so nothing moves. A later credit
+     * with its id, account and amount is a repeat. A reversal or a chargeback treats it as a credit. Not together
+     * with <code>opening_balance</code>, and not in a group. */
+    public Builder setAlreadyBooked(boolean value) { return set("already_booked", value); }
 
     /** The caller's own reference, up to 255 bytes of UTF-8 without control characters. */
     public Builder setReference(String value) { return set("reference", value); }

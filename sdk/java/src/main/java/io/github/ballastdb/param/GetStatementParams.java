@@ -71,7 +71,7 @@ public final class GetStatementParams extends Params {
      * grant_created, grant_extended, grant_revoked, grant_expired, allowance_set, allowance_granted,
      * grant_carried, cap_alert, debt_paid, payout, chargeback, grant_scheduled, grant_started, grant_ending,
      * allowance_alert, code_caps_set, cap_extra_added, cap_refused, labels_set, balance_recovered,
-     * top_up_held_back. */
+     * top_up_held_back, past_payment. */
     public Builder setKinds(List<String> value) { return set("kinds", value); }
 
     /** Only entries that bring money into the account. */

@@ -16,6 +16,7 @@ public final class SumCapParams extends Params {
 
   public Duration getWindow() { return get("window"); }
   public BigDecimal getLimit() { return get("limit"); }
+  public BigDecimal getAlreadyUsed() { return get("already_used"); }
 
   public static final class Builder extends Params.Builder<Builder> {
     private Builder() {}
@@ -25,6 +26,10 @@ public final class SumCapParams extends Params {
 
     /** The highest sum, at least 0. A decimal of the ledger, such as "5.00". */
     public Builder setLimit(BigDecimal value) { return set("limit", value); }
+
+    /** Start the cap afresh with this count, as if that much had just been spent. An amount, at least 0. Reads never
+     * have it, and a top-up policy does not take it. A decimal of the ledger, such as "5.00". */
+    public Builder setAlreadyUsed(BigDecimal value) { return set("already_used", value); }
 
     public SumCapParams build() { return new SumCapParams(fields()); }
   }
