@@ -52,6 +52,7 @@ func newImportCommand(a *cli.App) *cobra.Command {
 	flags.BoolVar(&options.CreateAccounts, "create-accounts", false, "open accounts that do not exist")
 	flags.BoolVar(&options.OverwriteLabels, "overwrite-labels", false, "also set labels that have another value, or were removed")
 	addOpeningBalancesFlag(flags, &options)
+	flags.BoolVar(&options.AlreadyBooked, "already-booked", false, "enter past payments, which move nothing")
 	flags.Bool("yes", false, "on a terminal, go on after a warning without asking")
 	addTotalsFlags(flags, &options.Declared)
 	flags.StringVar(&options.IDPrefix, "id-prefix", "", "`text` before each id; ids are unique over the whole store")
@@ -68,7 +69,7 @@ func newImportCommand(a *cli.App) *cobra.Command {
 		"reference", "sheet", "signed", "skip-bad", "skip-lines", "state", "time",
 		"time-of-day", "timezone", "to-account", "tolerance", "total", "accept", "debit-account", "duplicates", "marks",
 		"expires", "free", "priority", "code", "code-is", "price", "price-currency", "price-currency-is", "only", "starts",
-		"opening-balances", "label", "labels", "labels-only", "overwrite-labels", "minor-units", "major-units", "round",
+		"opening-balances", "already-booked", "label", "labels", "labels-only", "overwrite-labels", "minor-units", "major-units", "round",
 		"unit", "total-line", "movement-line", "debt-limit", "price-unit", "yes",
 		"left", "period-ends", "from", "every", "every-is", "rollover", "plan-name", "period-starts", "every-count", "last-period")
 	return cmd

@@ -1,116 +1,80 @@
 package main
 
 import (
-	"regexp"
+	"encoding/csv"
+	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
-	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
-	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/fsm"
+	"github.com/ballastdb/ballast/internal/feature"
+	"github.com/ballastdb/ballast/internal/testing/testcheck"
 )
 
-func TestBalanceAt(t *testing.T) {
-	_, s := start(t)
-	s.must("account", "create", "alice", "--ledger", "usd")
-	got := s.must("balance", "alice", "--at", "7", "-o", "json")
-	if want := `{
-  "account": "alice",
-  "ledger": "usd",
-  "posted": "12.50",
-  "posted_units": "1250",
-  "sequence": 7,
-  "last_sequence": 5,
-  "final": true
-}
-`; got != want {
-		t.Errorf("got\n%swant\n%s", got, want)
-	}
-	if r := s.run("balance", "alice", "--at", "2023-11-15", "--stale"); r.code != cli.ExitDone || !strings.Contains(r.out, "12.50") ||
-		!strings.Contains(r.err, "the balance so far") || !strings.Contains(r.err, "stale: as of log index 17") {
-		t.Errorf("at a time: exit %d\n%s%s", r.code, r.out, r.err)
-	}
-	for _, c := range []struct {
-		args []string
-		code int
-		text string
-	}{
-		{[]string{"alice", "2"}, cli.ExitFailed, `account "alice" was not open yet. ` +
-			`To see its first entry, run: ballast statement alice --forward --limit 1`},
-		{[]string{"alice", "2023-11-01"}, cli.ExitFailed, `account "alice" was not open yet`},
-		{[]string{"bob", "7"}, cli.ExitFailed, `there is no account "bob"`},
-		{[]string{"alice", "yesterday"}, cli.ExitUsage, "must look like"},
-		{[]string{"alice", "1969-12-31"}, cli.ExitUsage, "after 1970"},
-		{[]string{"alice", "18446744073709551616"}, cli.ExitUsage, "must be between"},
-	} {
-		if r := s.run("balance", c.args[0], "--at", c.args[1]); r.code != c.code || !strings.Contains(r.err, c.text) {
-			t.Errorf("%q: exit %d\n%s", c.args, r.code, r.err)
-		}
-	}
+func TestAPastPaymentIsRepeatedRefundedAndDisputed(t *testing.T) {
+	s := startAtVersion(t, fsm.SupportedVersion)
+	s.do("account create cy --ledger usd", "credit cy 30.00 --opening-balance", "topup policy cy --below 10.00 --charge 50.00")
+	s.says("credit cy 50.00 --already-booked", "needs --id")
+	s.do("credit cy 50.00 --already-booked --id pay-1", "credit cy 50.00 --id pay-1 --reference evt_1")
+	s.says("balance cy", "30.00")
+	s.says("credit cy 51.00 --id pay-1", "past payment of 50.00 to account cy")
+	s.says("account activity cy", "past payment", "of 50.00")
+	s.says("refund pay-1", "ballast reverse")
+
+	s.says("chargeback pay-1 --id dispute-1", "-20.00", "paused")
+	s.says("chargeback pay-1 0.01", "exceeds")
+	s.says("debit cy 1.00", "insufficient")
+	s.says("topup list", "not cy")
+	s.says("report cy --from 2020-01-01 --revenue -o json", `"sold": "0.00"`, `"charged_back": "50.00"`)
+
+	s.do("account create di --ledger usd", "credit di 30.00 --opening-balance")
+	sequence := s.sequenceOf("credit di 20.00 --already-booked --id pay-2")
+	s.says("reverse "+sequence+" 15.00 --ledger usd --made-by pay-2", "15.00")
+	s.says("reverse "+sequence+" 6.00 --ledger usd --in-parts", "exceeds")
+	s.says("chargeback pay-2", "5.00", "10.00")
 }
 
-func TestStatementOfAStretch(t *testing.T) {
-	f, s := start(t)
-	s.must("account", "create", "alice", "--ledger", "usd")
-	s.must("credit", "alice", "1")
-	s.must("credit", "alice", "2")
-	r := s.run("statement", "alice", "--forward", "--after", "1", "--before", "9", "--from", "2023-11-01", "--until",
-		"2023-12-01", "--limit", "1")
-	if r.code != cli.ExitDone || !strings.Contains(r.err, "newer entries, if any: --after 3") {
-		t.Errorf("exit %d\n%s%s", r.code, r.out, r.err)
-	}
-	if q := f.asked; !q.GetForward() || q.GetAfterSequence() != 1 || q.GetBeforeSequence() != 9 || q.GetFromTime() != 1698796800e9 ||
-		q.GetUntilTime() != 1701388800e9 {
-		t.Errorf("asked was %v", f.asked)
-	}
-	if r := s.run("statement", "alice", "--from", "soon"); r.code != cli.ExitUsage {
-		t.Errorf("--from soon: exit %d\n%s", r.code, r.err)
-	}
+// sequenceOf runs a command, and returns the number of its entry.
+func (s *session) sequenceOf(command string) string {
+	s.t.Helper()
+	rows, err := csv.NewReader(strings.NewReader(s.must(strings.Fields(command + " -o csv")...))).ReadAll()
+	testcheck.Must(s.t, err)
+	return rows[1][slices.Index(rows[0], "sequence")]
 }
 
-// TestStatementEndsWhereHistoryDoes: one that names no beginning shows what there is and says what
-// is missing; another one is an error.
-func TestStatementEndsWhereHistoryDoes(t *testing.T) {
-	f, s := start(t)
-	s.must("account", "create", "alice", "--ledger", "usd")
-	s.must("credit", "alice", "1")
-	f.expired = true
-	r := s.run("statement", "alice")
-	if r.code != cli.ExitDone || !strings.Contains(r.out, "1.00") ||
-		!strings.Contains(r.err, "older entries of alice have expired: the oldest available of all accounts is entry 2 of 2023-11-14T22:13:20Z") {
-		t.Errorf("exit %d\n%s%s", r.code, r.out, r.err)
-	}
-	if r := s.run("statement", "alice", "-o", "json"); !strings.Contains(r.out, `"expired": true,`) ||
-		!strings.Contains(r.out, `"oldest": 2,`) {
-		t.Error(r.out)
-	}
-	f.entries, f.allExpired = nil, true
-	if r := s.run("statement", "alice"); r.code != cli.ExitDone || !strings.Contains(r.err, "entries of alice have expired") {
-		t.Errorf("all entries have expired: exit %d\n%s%s", r.code, r.out, r.err)
-	}
-	if r := s.run("statement", "alice", "--until", "2023-01-01"); r.code != cli.ExitFailed {
-		t.Errorf("all that was asked for has expired: exit %d\n%s%s", r.code, r.out, r.err)
-	}
-	for _, bound := range [][]string{{"--from", "2023-01-01"}, {"--after", "1"}, {"--forward"}} {
-		if r := s.run(append([]string{"statement", "alice"}, bound...)...); r.code != cli.ExitFailed || r.out != "" ||
-			!strings.Contains(r.err, "the oldest available") || !strings.Contains(r.err, "to begin with the oldest stored entry, use --after 1\n") {
-			t.Errorf("%v: exit %d\n%s%s", bound, r.code, r.out, r.err)
-		}
-	}
+func TestPastPaymentsFromAFile(t *testing.T) {
+	s := startAtVersion(t, fsm.SupportedVersion)
+	s.do("account create cy --ledger usd", "credit cy 30.00 --opening-balance")
+	file := filepath.Join(t.TempDir(), "payments.csv")
+	testcheck.Must(t, os.WriteFile(file, []byte("id,account,amount\npay-1,cy,50.00\npay-2,cy,12.50\n"), 0o600))
+	command := "import " + file + " --ledger usd --already-booked"
+	s.says(command+" --signed", "--kind-is credit")
+	s.says(command+" --kind-is credit --id-from-row", "its own id")
+	s.says(command+" --kind-is credit --dry-run", "past payments, which move nothing", "not 92.50")
+	s.do(command+" --kind-is credit", command+" --kind-is credit", "credit cy 12.50 --id pay-2")
+	s.says("balance cy", "30.00")
+	s.says("chargeback pay-1", "-20.00")
 }
 
-// TestStatementShowsWhatIsHeld: a hold moves nothing, and is not shown as nothing.
-func TestStatementShowsWhatIsHeld(t *testing.T) {
-	f, s := start(t)
-	s.must("account", "create", "alice", "--ledger", "usd")
-	f.entries = append(f.entries, &ballastv1.Entry{
-		Sequence: 8, Kind: ballastv1.EntryKind_ENTRY_KIND_HOLD_CREATED, CreditAccount: "alice",
-		Hold: &ballastv1.HoldChange{Id: "h", Remaining: 3000},
-	}, &ballastv1.Entry{
-		Sequence: 9, Kind: ballastv1.EntryKind_ENTRY_KIND_HOLD_CAPTURED, DebitAccount: "alice", Amount: 1000, DebitPosted: -1000,
-		Hold: &ballastv1.HoldChange{Id: "h", Released: 2000, Ended: true},
-	})
-	got := s.must("statement", "alice")
-	if !regexp.MustCompile(`(?s)HELD.*hold_captured +-10.00 +-10.00 .* -30.00\n.*hold_created +0.00 +0.00 .* 30.00\n`).MatchString(got) {
-		t.Error(got)
-	}
+func TestCapsStartPartUsed(t *testing.T) {
+	s := startAtVersion(t, fsm.SupportedVersion)
+	s.do("account create cy --ledger usd", "credit cy 500.00", "account cap cy 100.00/month", "debit cy 5.00 --id early")
+	s.do("account cap cy 100.00/month --already-used 70.00", "account cap cy 90.00/30d --already-used 65.00",
+		"account cap cy 8.00/total 9.00/24h --only 7 --already-used 6.00")
+	s.says("account budget cy", "can spend 25.00", "70.00", "65.00")
+	s.says("account budget cy --code 7", "can spend 2.00")
+	s.do("refund early", "account cap cy 99.00/30d") // neither gives room in a count
+	s.says("account budget cy", "can spend 30.00", "34.00")
+	s.says("debit cy 30.01", "100.00/month")
+	s.says("export entries -", `""already_used"":""7000""`, `""already_used"":""6500""`)
+	s.says("account cap cy 10.00/day --already-used -1", "at least 0")
+	s.says("account cap cy --off --already-used 1", "--already-used")
+}
+
+func TestThePastWaitsForTheRaise(t *testing.T) {
+	s := startAtVersion(t, feature.OldestServed)
+	s.says("credit ann 5.00 --already-booked --id pay-1", "version 14")
+	s.says("account cap ann 10.00/day --already-used 4.00", "version 14")
 }

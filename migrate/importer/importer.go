@@ -117,6 +117,8 @@ type Options struct {
 	OverwriteLabels bool
 	// OpeningBalances books all rows as opening balances, which are neither sales nor usage.
 	OpeningBalances bool
+	// AlreadyBooked enters all rows as past payments, which move nothing.
+	AlreadyBooked bool
 	// Tolerance is how far a balance may be from the expected one, as a decimal; empty means 0.
 	Tolerance string
 	// SkipBad omits malformed rows instead of stopping.
@@ -290,7 +292,7 @@ func (o Options) withDefaults() (Options, error) {
 		o.CallTimeout = 5 * time.Second
 	}
 	o.CallTimeout = min(o.CallTimeout, o.StallTimeout)
-	return o, cmp.Or(o.checkLabelFlags(), o.checkPlanFlags(), o.check())
+	return o, cmp.Or(o.checkLabelFlags(), o.checkPlanFlags(), o.checkPastFlags(), o.check())
 }
 
 // run is one running import.

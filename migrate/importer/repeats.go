@@ -14,7 +14,7 @@ func (r *run) recogniseRepeats(ctx context.Context, batch []row, results []*ball
 	var places []int
 	var ops []*ballastv1.Operation
 	for i, result := range results {
-		if result.GetCode() == ballastv1.ResultCode_RESULT_CODE_CONFLICT && result.GetSequence() != 0 {
+		if result.GetCode() == ballastv1.ResultCode_RESULT_CODE_CONFLICT && result.GetSequence() != 0 && !r.AlreadyBooked {
 			places, ops = append(places, i), append(ops, r.operation(&batch[i], !r.OpeningBalances))
 		}
 	}

@@ -118,7 +118,7 @@ func (r *run) operation(next *row, opening bool) *ballastv1.Operation {
 		op.Kind = &ballastv1.Operation_CreateGrant{CreateGrant: grant}
 	case next.credit:
 		op.Kind = &ballastv1.Operation_Credit{Credit: &ballastv1.Credit{
-			Account: next.account, Amount: next.units, OpeningBalance: opening,
+			Account: next.account, Amount: next.units, OpeningBalance: opening, AlreadyBooked: r.AlreadyBooked,
 		}}
 	default:
 		op.Kind = &ballastv1.Operation_Debit{Debit: &ballastv1.Debit{

@@ -90,6 +90,8 @@ type Summary struct {
 	Debts int64 `json:"debts,omitempty"`
 	// OpeningBalances means that the rows are booked as opening balances.
 	OpeningBalances bool `json:"opening_balances,omitempty"`
+	// AlreadyBooked means that the rows are past payments, which move nothing.
+	AlreadyBooked bool `json:"already_booked,omitempty"`
 	// Changed is how many opening balances differ from those booked before, and ChangedToZero how
 	// many of them are 0 in the file. ChangedRows are the first 1,000.
 	Changed       int              `json:"changed,omitempty"`
@@ -118,8 +120,8 @@ type Summary struct {
 func newSummary(r *run, form string, zone *time.Location) *Summary {
 	return &Summary{
 		File: r.File, Ledger: r.Ledger, Form: form, First: []string{}, AppliedBeforeLines: []string{}, Opens: []string{}, Warnings: []string{},
-		OpeningBalances: r.OpeningBalances,
-		scale:           r.scale, asset: r.asset, zone: zone, labelsOnly: r.LabelsOnly, floor: r.floor,
+		OpeningBalances: r.OpeningBalances, AlreadyBooked: r.AlreadyBooked,
+		scale: r.scale, asset: r.asset, zone: zone, labelsOnly: r.LabelsOnly, floor: r.floor,
 		debtLimit: r.statedDebtLimit(),
 	}
 }
@@ -285,6 +287,9 @@ func (s *Summary) Text() string {
 	}
 	if s.OpeningBalances {
 		say("  booked as opening balances, which are neither sales nor usage")
+	}
+	if s.AlreadyBooked {
+		say("  entered as past payments, which move nothing")
 	}
 	if s.Apostrophes {
 		say("  accounts are read without the apostrophe before their number (--raw keeps it)")
