@@ -16,6 +16,7 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/limits"
 	"github.com/ballastdb/ballast/internal/opinfo"
+	"github.com/ballastdb/ballast/migrate/standby"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -306,7 +307,7 @@ func (c *Carrier) flush(ctx context.Context) error {
 		for id, expires := range c.pending {
 			if folded := strings.ToLower(id); len(ops) < perCall && !inCall[folded] {
 				inCall[folded] = true
-				record := NewRecord(c.Ledger, id)
+				record := standby.UseUpID(c.Ledger, id)
 				record.IssuedAt = c.Now().UnixNano() // the time in a UUID may be too old, or too early
 				record.EventTime = expires
 				ops = append(ops, record)
@@ -326,10 +327,4 @@ func (c *Carrier) flush(ctx context.Context) error {
 		}
 	}
 	return nil
-}
-
-// NewRecord makes the operation that uses up an id which another system has applied.
-func NewRecord(ledger, id string) *ballastv1.Operation {
-	return client.NewSetFrozen(limits.CreditsAccount(ledger), client.Thawed, client.ID(id), client.WithReference(limits.AppliedReference),
-		client.WithRetryRefused())
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/migrate/importer"
 	"github.com/ballastdb/ballast/migrate/redisbook"
+	"github.com/ballastdb/ballast/migrate/standby"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -252,35 +253,10 @@ func (m *mover) copyBalances(ctx context.Context, pairs []pair) error {
 	return err
 }
 
-// operationsFor returns the group that copies one balance, unless the account has changed since it
-// was read. Redis has allowed the spending already, so neither caps nor the floor may refuse it.
+// operationsFor returns the group that copies one balance.
 func (m *mover) operationsFor(p pair) []*ballastv1.Operation {
-	account, missing := p.theirs.Account, p.theirs.Units-p.ours.GetPosted()
-	var ops []*ballastv1.Operation
-	if p.ours == nil {
-		ops = append(ops, client.NewCreateAccount(account, m.Ledger, client.Limits{}, asCopy))
-	}
-	owes := p.theirs.Units < p.ours.GetFloor()
-	debt := p.ours.GetFloor() - p.theirs.Units
-	raises := owes && debt > p.ours.GetDebtLimit()
-	if raises {
-		ops = append(ops, client.NewSetLimits(account, client.Limits{}, client.WithDebtLimit(debt), asCopy))
-	}
-	switch {
-	case missing > 0:
-		credit := client.NewCredit(account, missing, asCopy)
-		credit.GetCredit().OpeningBalance = true
-		ops = append(ops, credit)
-	case missing < 0:
-		debit := client.NewDebit(account, -missing, asCopy)
-		debit.GetDebit().OpeningBalance, debit.GetDebit().Overrun = true, owes
-		ops = append(ops, debit)
-	}
-	if limit := m.debtLimitAfter(p, raises); limit != nil {
-		ops = append(ops, client.NewSetLimits(account, client.Limits{}, limit, asCopy))
-	}
-	ops[0].IfVersion = p.ours.GetVersion()
-	return client.Group(ops...)
+	b := standby.Balance{Ledger: m.Ledger, Account: p.theirs.Account, Ours: p.ours, Units: p.theirs.Units}
+	return b.Operations(m.debtLimitAfter(p, b.RaisesDebtLimit()))
 }
 
 // debtLimitAfter returns the option that takes back a limit which the mover has raised for a debt,

@@ -7,11 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ballastdb/ballast/internal/limits"
-	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/migrate/reconcile"
 	"github.com/ballastdb/ballast/migrate/redisbook"
+	"github.com/ballastdb/ballast/migrate/standby"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
 )
@@ -33,7 +32,7 @@ func effectsOf(entries []*ballastv1.Entry) map[string]effect {
 	}
 	for _, e := range entries {
 		switch moved := reconcile.Moved(e); {
-		case isCopy(e):
+		case standby.IsCopy(e):
 		case moved != 0:
 			note(e.GetDebitAccount(), -moved, e.GetDebitPosted())
 			note(e.GetCreditAccount(), moved, e.GetCreditPosted())
@@ -42,13 +41,6 @@ func effectsOf(entries []*ballastv1.Entry) map[string]effect {
 		}
 	}
 	return effects
-}
-
-func isCopy(e *ballastv1.Entry) bool { return e.GetReference() == limits.StandbyReference }
-
-// isAutomatic reports whether Ballast has made an entry by itself, as for an expiry or a renewal.
-func isAutomatic(e *ballastv1.Entry) bool {
-	return opinfo.OfEntry(e.GetKind()).Automatic || e.GetCaller() == "system"
 }
 
 // copyArrived writes the entries that have arrived to Redis, and runs steps before each script.
@@ -213,7 +205,7 @@ func (m *mover) mirror(ctx context.Context, entries []*ballastv1.Entry, next mov
 
 func (m *mover) markersOf(s *script, entries []*ballastv1.Entry) (markers []idMarker) {
 	for _, e := range entries {
-		if reconcile.Moved(e) != 0 && !isCopy(e) && !isAutomatic(e) {
+		if reconcile.Moved(e) != 0 && !standby.IsCopy(e) && !standby.IsAutomatic(e) {
 			markers = append(markers, m.markers(s, e.GetOperationId(), actionOf[e.GetKind()], m.age(e.GetLogTime()))...)
 		}
 	}

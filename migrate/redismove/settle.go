@@ -18,6 +18,7 @@ import (
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/migrate/reconcile"
 	"github.com/ballastdb/ballast/migrate/redisbook"
+	"github.com/ballastdb/ballast/migrate/standby"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -93,7 +94,7 @@ func operationsIn(entries []*ballastv1.Entry) (operations [][]*ballastv1.Entry) 
 		if len(effectsOf([]*ballastv1.Entry{e})) == 0 {
 			continue
 		}
-		of := name{e.GetOperationId(), e.GetLogTime(), isAutomatic(e)}
+		of := name{e.GetOperationId(), e.GetLogTime(), standby.IsAutomatic(e)}
 		if _, begun := places[of]; !begun {
 			places[of], operations = len(operations), append(operations, nil)
 		}
@@ -199,7 +200,7 @@ func (m *mover) whyNotBook(e *ballastv1.Entry) string {
 	action, isPlain := actionOf[e.GetKind()]
 	memory := m.IDs.Memory(m.operation(id, action))
 	switch {
-	case isAutomatic(e):
+	case standby.IsAutomatic(e):
 		return reasonAutomatic
 	case !isPlain, e.GroupPlace != nil, strings.Contains(id, "/part"), strings.HasPrefix(id, settledPrefix):
 		return reasonOtherForm
