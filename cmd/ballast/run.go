@@ -137,6 +137,7 @@ func newRoot(a *cli.App) *cobra.Command {
 		clustercmd.NewClockCommand(a),
 		clustercmd.NewAuditCommand(a),
 		rediscmd.NewRedisCommand(a),
+		newPostgresCommand(a),
 		clustercmd.NewDebugCommand(a),
 		devcmd.NewDevCommand(a),
 		devcmd.NewBenchCommand(a),

@@ -1,0 +1,134 @@
+package pgmove
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/ballastdb/ballast/client"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/report"
+)
+
+// DecideUnbooked says what to do about the rows that a way back or settling has not booked.
+const DecideUnbooked = "Book by hand what is due, and then run: DELETE FROM ballast_move.unbooked"
+
+// Booked is the outcome of a way back, or of settling.
+type Booked struct {
+	Ledger string `json:"ledger"`
+	// Entry is the newest entry that PostgreSQL has. Time is the log time of the sink's tables, if
+	// they were the source.
+	Entry uint64     `json:"entry"`
+	Time  *time.Time `json:"time,omitempty"`
+	// Changes is how many changes were booked. Repeats is how many PostgreSQL had already.
+	Changes int `json:"changes"`
+	Repeats int `json:"repeats"`
+	// Unbooked is the number of rows in ballast_move.unbooked.
+	Unbooked int `json:"unbooked"`
+	// Left is what the table has not taken, with those rows.
+	Left []Left `json:"left"`
+}
+
+// ErrPostgresServes means that there is no way back to take.
+var ErrPostgresServes = errors.New("PostgreSQL serves already")
+
+func (m *Move) feedOf(c *client.Client) source {
+	return func(ctx context.Context, take func(*ballastv1.Entry) error) (client.Position, error) {
+		return m.readFeed(ctx, c, client.From(*m.position), take)
+	}
+}
+
+// Back lets PostgreSQL serve, and loses nothing. It books most entries while Ballast still serves.
+// A dry run books them, and rolls back.
+func (m *Move) Back(ctx context.Context, c *client.Client, dryRun bool) (b Booked, _ error) {
+	if m.serving == Postgres {
+		return b, ErrPostgresServes
+	}
+	if err := m.book(ctx, m.feedOf(c), &b); err != nil {
+		return b, err
+	}
+	if dryRun {
+		return b, m.list(ctx, &b, true)
+	}
+	m.serving = Neither
+	err := m.setFences(ctx, true)
+	if err == nil {
+		err = m.commit(ctx)
+	}
+	if err == nil {
+		err = m.putOnStandby(ctx, c)
+	}
+	if err == nil {
+		err = m.book(ctx, m.feedOf(c), &b)
+	}
+	if err == nil {
+		m.serving = Postgres
+		err = m.commit(ctx)
+	}
+	if err != nil {
+		return b, fmt.Errorf("writes may be stopped on both sides. Run the command again, with --without-ballast if Ballast is down: %w", err)
+	}
+	return b, m.list(ctx, &b, true)
+}
+
+// BackWithoutBallast lets PostgreSQL serve with the entries that the sink's tables have. Settle
+// brings the later ones.
+func (m *Move) BackWithoutBallast(ctx context.Context, dryRun bool) (b Booked, _ error) {
+	if m.serving == Postgres {
+		return b, ErrPostgresServes
+	}
+	err := m.book(ctx, m.sinkTables(&b), &b)
+	if err == nil && !dryRun {
+		if err = m.conn.QueryRow(ctx, "SELECT clock_timestamp()").Scan(&m.leftAt); err == nil {
+			m.serving = Postgres
+			err = m.commit(ctx)
+		}
+	}
+	if err != nil {
+		return b, err
+	}
+	return b, m.list(ctx, &b, true)
+}
+
+// Settle puts the ledger on standby, and books the entries that PostgreSQL lacks. force accepts a
+// ledger that is open although PostgreSQL records no way back.
+func (m *Move) Settle(ctx context.Context, c *client.Client, force bool) (b Booked, _ error) {
+	switch {
+	case m.serving != Postgres:
+		return b, errors.New("nothing was changed, because PostgreSQL does not serve. To let it serve: ballast postgres move back")
+	case m.position == nil:
+		return b, errors.New("there is nothing to settle, because nothing was copied yet. Begin with: ballast postgres move copy")
+	}
+	account, err := m.readStandby(ctx, c)
+	if err != nil {
+		return b, err
+	}
+	if !report.IsFenced(account) && m.leftAt == nil && !force {
+		return b, fmt.Errorf("nothing was changed, because ledger %s is open, and this database records no way back. If your programs use "+
+			"this database, and a failover or a failure has undone a switch, add --force. That stops the ledger", m.ledger)
+	}
+	// A cluster that has another history refuses this read, before we stop its ledger.
+	if _, err := m.feedOf(c)(ctx, func(*ballastv1.Entry) error { return nil }); err != nil {
+		return b, err
+	}
+	if err := m.putOnStandby(ctx, c); err != nil {
+		return b, err
+	}
+	if err := m.book(ctx, m.feedOf(c), &b); err != nil {
+		return b, err
+	}
+	m.leftAt = nil
+	if err := m.commit(ctx); err != nil {
+		return b, err
+	}
+	return b, m.list(ctx, &b, false)
+}
+
+func (m *Move) putOnStandby(ctx context.Context, c *client.Client) error {
+	account, err := m.readStandby(ctx, c)
+	if err == nil {
+		_, err = m.record(ctx, c, account, client.FullyFrozen, "gone back")
+	}
+	return err
+}

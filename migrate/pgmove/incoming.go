@@ -1,0 +1,185 @@
+package pgmove
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/client/amount"
+	"github.com/ballastdb/ballast/internal/opinfo"
+	"github.com/ballastdb/ballast/migrate/reconcile"
+	"github.com/ballastdb/ballast/migrate/standby"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/activity"
+)
+
+// This file turns entries into rows of ballast_move.incoming, and has the user's function book
+// them. It does the same for entries from the feed and from the sink's tables.
+
+const rowsAtOnce = 20_000
+
+// incoming collects the rows of one transaction.
+type incoming struct {
+	*Move
+	rows [][]any
+	// through is the newest entry that the rows include.
+	through uint64
+	// last is the newest operation's entry, which has no rows yet.
+	last *ballastv1.Entry
+}
+
+// add takes the next entry.
+func (in *incoming) add(ctx context.Context, e *ballastv1.Entry) error {
+	if e.GetSequence() <= in.through {
+		return nil
+	}
+	if in.through = e.GetSequence(); e.GetExcess() > 0 { // the next entry has the rest of this charge
+		in.through++
+	}
+	if e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_REVERSAL && e.GetOperationId() == in.last.GetOperationId() {
+		in.last.Amount += e.GetAmount() // the refund of such a charge has two entries too
+		return nil
+	}
+	in.addRows(in.last)
+	if in.last = e; len(in.rows) < rowsAtOnce {
+		return nil
+	}
+	return in.flush(ctx)
+}
+
+// addRows adds a row for each wallet of an operation, under the id with which a program would
+// repeat the operation in PostgreSQL. It adds none for nil.
+func (in *incoming) addRows(e *ballastv1.Entry) {
+	moved, at := reconcile.Moved(e)+e.GetExcess(), time.Unix(0, e.GetLogTime())
+	opens := e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_ACCOUNT_CREATED && e.GetParent() == ""
+	if standby.IsCopy(e) || moved == 0 && !opens {
+		return
+	}
+	id, automatic := e.GetOperationId(), standby.IsAutomatic(e)
+	if automatic || opens {
+		id = fmt.Sprint("ballast-entry-", e.GetSequence())
+	} else if hold := activity.HoldOf(e); hold != "" && (activity.BeginsCharge(e) || !e.GetHold().GetInParts()) {
+		id = hold
+	}
+	var spender *string
+	if keys := e.GetSpenders(); len(keys) > 0 {
+		spender = &keys[0]
+	}
+	for i, account := range []string{e.GetDebitAccount(), e.GetCreditAccount()} {
+		if account == "" || activity.IsSystem(account) {
+			continue
+		}
+		units := []int64{-moved, moved}[i]
+		in.rows = append(in.rows, []any{
+			int64(e.GetSequence()), id, account, amount.Format(units, e.GetScale()), kindOf(e, units), spender, e.GetReference(), at, automatic,
+		})
+		id += "/to" // the second side of a transfer
+	}
+}
+
+func kindOf(e *ballastv1.Entry, units int64) string {
+	switch kind := opinfo.OfEntry(e.GetKind()); {
+	case e.GetWriteOff():
+		return "write_off"
+	case e.GetOpeningBalance(), standby.IsAutomatic(e):
+	case units > 0 && kind.Payment && kind.Reversible:
+		return "payment"
+	case units < 0 && kind.Charge && activity.IsSystem(e.GetCreditAccount()):
+		return "charge"
+	}
+	return opinfo.KindName(e.GetKind())
+}
+
+func (in *incoming) flush(ctx context.Context) error {
+	columns := []string{"entry", "id", "account", "amount", "kind", "spender", "reference", "at", "automatic"}
+	_, err := in.conn.CopyFrom(ctx, pgx.Identifier{"ballast_move", "incoming"}, columns, pgx.CopyFromRows(in.rows))
+	in.rows = in.rows[:0]
+	return err
+}
+
+// source passes on the ledger's entries after the move's position, and returns how far they reach.
+type source func(ctx context.Context, take func(*ballastv1.Entry) error) (client.Position, error)
+
+// book books the entries of a source in one transaction, which it leaves open with the fences
+// lifted.
+func (m *Move) book(ctx context.Context, from source, b *Booked) error {
+	if err := m.begin(ctx, "READ COMMITTED"); err != nil {
+		return err
+	}
+	in := &incoming{Move: m, through: m.position.Sequence}
+	reached, err := from(ctx, func(e *ballastv1.Entry) error { return in.add(ctx, e) })
+	if err == nil {
+		in.addRows(in.last)
+		err = in.flush(ctx)
+	}
+	if err == nil {
+		_, err = m.stopWriters(ctx) // a writer could otherwise take an id between our check and the booking
+	}
+	if err == nil {
+		err = m.setFences(ctx, false)
+	}
+	if err == nil {
+		err = m.setAside(ctx, b)
+	}
+	if err == nil {
+		err = m.runBook(ctx, b)
+	}
+	if reached.Sequence < in.through { // no link is known for that entry
+		reached = client.Position{Sequence: in.through}
+	}
+	m.position, b.Entry = &reached, reached.Sequence
+	return err
+}
+
+// setAside takes the rows out that PostgreSQL has already, and lists those that need a decision.
+func (m *Move) setAside(ctx context.Context, b *Booked) error {
+	const sql = `WITH known AS (
+		SELECT i.entry, bool_or(c.account::text = i.account AND c.amount = i.amount) AS same
+		FROM ballast_move.incoming i JOIN ballast_move.changes c ON c.id::text = i.id GROUP BY 1
+	), taken AS (
+		DELETE FROM ballast_move.incoming
+		WHERE entry IN (SELECT entry FROM known) OR automatic AND $1 AND at > coalesce($2::timestamptz, '-infinity') RETURNING *
+	), listed AS (
+		INSERT INTO ballast_move.unbooked SELECT taken.*, CASE WHEN automatic THEN 'Ballast has booked this by itself while PostgreSQL served'
+			ELSE 'PostgreSQL has this id with another account or amount' END
+		FROM taken LEFT JOIN known USING (entry) WHERE same IS NOT TRUE
+	) SELECT count(*) FROM known WHERE same`
+	if err := m.exec(ctx, "ANALYZE ballast_move.incoming"); err != nil {
+		return err
+	}
+	var repeats int
+	err := m.conn.QueryRow(ctx, sql, m.serving == Postgres, m.leftAt).Scan(&repeats)
+	b.Repeats += repeats
+	return err
+}
+
+// runBook calls the user's function, and checks that each balance has changed by its rows.
+func (m *Move) runBook(ctx context.Context, b *Booked) error {
+	var accounts, expected, wrong []string
+	var count int
+	err := m.conn.QueryRow(ctx, `SELECT array_agg(i.account), array_agg((coalesce(w.balance::numeric, 0) + i.amount)::text),
+			coalesce(sum(i.changes), 0)::bigint
+		FROM (SELECT account, sum(amount) AS amount, count(*) FILTER (WHERE amount <> 0) AS changes FROM ballast_move.incoming GROUP BY 1) i
+		LEFT JOIN ballast_move.balances w ON w.account::text = i.account`).Scan(&accounts, &expected, &count)
+	if err != nil {
+		return err
+	}
+	if err := m.exec(ctx, "SELECT ballast_move.book(); TRUNCATE ballast_move.incoming"); err != nil {
+		return fmt.Errorf("ballast_move.book has failed, so its changes were rolled back. Correct the function or the table, "+
+			"and run the command again: %w", err)
+	}
+	err = m.conn.QueryRow(ctx, `SELECT array_agg(format('%L has %s, expected %s', i.account, coalesce(w.balance::text, 'no row'), i.balance))
+			FILTER (WHERE w.balance::numeric IS DISTINCT FROM i.balance::numeric)
+		FROM unnest($1::text[], $2::text[]) i (account, balance) LEFT JOIN ballast_move.balances w ON w.account::text = i.account`,
+		accounts, expected).Scan(&wrong)
+	if err == nil && len(wrong) > 0 {
+		return fmt.Errorf("ballast_move.book has left wrong balances, so its changes were rolled back. Correct the function, "+
+			"and run the command again:\n  %s", strings.Join(wrong[:min(len(wrong), maxListed)], "\n  "))
+	}
+	b.Changes += count
+	return err
+}

@@ -1,0 +1,88 @@
+package pgmove
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/ballastdb/ballast/client"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+// This file brings the optional view keys: accounts that spend a wallet's money, and their caps.
+
+// keyCap names a key's cap. Without a period, it names the key itself.
+type keyCap struct{ account, period string }
+
+// key is a row of the view.
+type key struct {
+	keyCap
+	parent      string
+	limit, used int64
+}
+
+// noteKey remembers what the ledger has of an account.
+func (k *copier) noteKey(a *ballastv1.Account) {
+	if own := (keyCap{account: a.GetId()}); a.GetParent() != "" {
+		k.keys[own] = key{keyCap: own, parent: a.GetParent()}
+	}
+	for _, use := range a.GetCalendarCaps() {
+		name := keyCap{a.GetId(), use.GetCap().GetPeriod()}
+		k.keys[name] = key{keyCap: name, limit: use.GetCap().GetLimit(), used: use.GetUsed()}
+	}
+}
+
+// readKeys returns the keys and the caps that the ledger lacks, or has with other numbers.
+func (k *copier) readKeys(ctx context.Context) (keys []key, _ error) {
+	var exists bool
+	if err := k.conn.QueryRow(ctx, "SELECT to_regclass('ballast_move.keys') IS NOT NULL").Scan(&exists); err != nil || !exists {
+		return nil, err
+	}
+	add := func(v key) {
+		if ours, known := k.keys[v.keyCap]; !known || ours != v {
+			k.keys[v.keyCap] = v
+			keys = append(keys, v)
+		}
+	}
+	k.Keys = 0
+	const query = "account::text, parent::text, period::text, cap::text, coalesce(used, 0)::text FROM ballast_move.keys"
+	err := k.eachRow(ctx, "keys", query, func(cells [][]byte) error {
+		k.Keys++
+		if own := (keyCap{account: string(cells[0])}); cells[1] != nil {
+			if ours, known := k.keys[own]; known && ours.parent != string(cells[1]) {
+				return errors.New("the key has another parent in the ledger, and a parent never changes. Give the key another name")
+			}
+			add(key{keyCap: own, parent: string(cells[1])})
+		}
+		if cells[3] == nil {
+			return nil
+		}
+		if len(cells[2]) == 0 {
+			return errors.New("the cap has no period, expected day, week, month, year or total")
+		}
+		limit, limitErr := k.parse("cap", cells[3])
+		used, usedErr := k.parse("used", cells[4])
+		add(key{keyCap: keyCap{string(cells[0]), string(cells[2])}, limit: limit, used: used})
+		return errors.Join(limitErr, usedErr)
+	})
+	return keys, err
+}
+
+// sendKeys keeps the order of the rows, so that a parent may be a key of an earlier row.
+func (k *copier) sendKeys(ctx context.Context, keys []key) error {
+	for some := range slices.Chunk(keys, perCall) {
+		ops := make([]*ballastv1.Operation, len(some))
+		for i, v := range some {
+			if v.period == "" {
+				ops[i] = client.NewCreateChildAccount(v.account, v.parent)
+				continue
+			}
+			caps := client.Caps{Calendar: []client.CalendarCap{{Period: client.Period(v.period), Limit: v.limit}}}
+			ops[i] = client.NewSetCaps(v.account, caps, client.WithMerge(), client.WithAlreadyUsed(v.used))
+		}
+		if err := k.submit(ctx, ops); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,136 @@
+package pgmove
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/wait"
+)
+
+// Switched is the outcome of a switch.
+type Switched struct {
+	Copied
+	// Already means that Ballast served before, and nothing was done.
+	Already bool `json:"already,omitempty"`
+	// StoppedSeconds is how long writers have waited.
+	StoppedSeconds float64 `json:"stopped_seconds"`
+}
+
+// Switch lets Ballast serve. It copies while PostgreSQL serves, and then once more while the
+// writers wait. If that would take longer than maxStop, PostgreSQL goes on serving.
+func (m *Move) Switch(ctx context.Context, c *client.Client, maxStop time.Duration) (s Switched, _ error) {
+	if m.serving == Ballast {
+		return Switched{Ledger: m.ledger, Warnings: []string{}, Already: true}, nil
+	}
+	k, err := m.newCopier(ctx, c)
+	if err != nil {
+		return s, err
+	}
+	// The second copy is short, so few balances change before the stop.
+	for _, step := range []func(context.Context) error{k.checkBook, k.copyWhileServing, k.awaitSink, k.copyWhileServing} {
+		if err := step(ctx); err != nil {
+			return s, err
+		}
+	}
+	if err := m.begin(ctx, "REPEATABLE READ"); err != nil {
+		return s, err
+	}
+	since, err := m.stopWriters(ctx)
+	if err != nil {
+		return s, err
+	}
+	if err := k.copyDuringStop(ctx, since, maxStop); err != nil {
+		return s, err
+	}
+	// The ledger opens first, because its refusals are final. No program is sent there before the
+	// commit.
+	if _, err := m.record(ctx, c, k.standby, client.Thawed, "switched"); err != nil {
+		return s, fmt.Errorf("PostgreSQL still serves, but the ledger may have left its standby. "+
+			"Run ballast postgres move settle --force, and switch again: %w", err)
+	}
+	m.serving, m.leftAt = Ballast, nil
+	if err := m.commit(ctx); err != nil {
+		return s, fmt.Errorf("the ledger has left its standby, but PostgreSQL has not confirmed the switch. "+
+			"Run the command again, which says what to do: %w", err)
+	}
+	return Switched{Copied: k.Copied, StoppedSeconds: time.Since(since).Seconds()}, nil
+}
+
+func (k *copier) copyDuringStop(ctx context.Context, since time.Time, maxStop time.Duration) error {
+	limited, cancel := context.WithDeadline(ctx, since.Add(maxStop))
+	defer cancel()
+	// These limits free the writers even if this program hangs, or loses its network.
+	err := k.exec(limited, fmt.Sprintf("SET LOCAL statement_timeout = %d; SET LOCAL idle_in_transaction_session_timeout = %d",
+		(maxStop+time.Second).Milliseconds(), (maxStop+k.timeout).Milliseconds()))
+	var s snapshot
+	if err == nil {
+		s, err = k.read(limited)
+	}
+	if err == nil {
+		err = k.send(limited, s)
+	}
+	if err == nil {
+		err = k.setFences(limited, true)
+	}
+	if err != nil && time.Since(since) >= maxStop {
+		return fmt.Errorf("PostgreSQL still serves, because writes would have stopped for more than %s. Try again, or raise --max-stop", maxStop)
+	}
+	return err
+}
+
+// checkBook runs the function that only a way back needs, while a mistake in it is harmless.
+func (k *copier) checkBook(ctx context.Context) error {
+	if err := k.exec(ctx, "BEGIN; SELECT ballast_move.book(); ROLLBACK"); err != nil {
+		return fmt.Errorf("nothing was changed, because ballast_move.book fails, so there would be no way back: %w", err)
+	}
+	return nil
+}
+
+// awaitSink proves that the way back works: it records the standby again, and waits until the
+// sink's tables have that very entry.
+func (k *copier) awaitSink(ctx context.Context) error {
+	id := k.client.NewID()
+	result, err := k.record(ctx, k.client, k.standby, client.FullyFrozen, "about to switch", client.ID(id))
+	if err != nil {
+		return err
+	}
+	k.standby.Version++
+	query := k.inSink("SELECT sequence, (SELECT operation_id FROM %[1]s.entries WHERE sequence = $1) FROM %[1]s.position")
+	for reached, advanced := int64(-1), time.Now(); ; {
+		var position int64
+		var found *string
+		err := k.conn.QueryRow(ctx, query, int64(result.GetSequence())).Scan(&position, &found)
+		switch {
+		case err != nil:
+		case found != nil && *found == id:
+			return nil
+		case position >= int64(result.GetSequence()):
+			err = errors.New("they belong to another cluster")
+		case position > reached:
+			reached, advanced = position, time.Now()
+		case time.Since(advanced) > sinkPatience*k.timeout:
+			err = fmt.Errorf("they stay at entry %d, and the ledger is at %d", position, result.GetSequence())
+		}
+		if err != nil {
+			return fmt.Errorf("PostgreSQL still serves, because the way back needs the sink's tables in the schema %s. "+
+				"Keep ballast sink postgres running on this database: %w", k.sink, err)
+		}
+		if err := wait.For(ctx, 20*time.Millisecond); err != nil {
+			return err
+		}
+	}
+}
+
+// sinkPatience is how many timeouts the sink's position may stand still. A sink that is catching up
+// commits only every few seconds.
+const sinkPatience = 4
+
+// inSink puts the sink's schema into a query.
+func (m *Move) inSink(query string) string {
+	return fmt.Sprintf(query, pgx.Identifier{m.sink}.Sanitize())
+}

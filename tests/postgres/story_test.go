@@ -1,0 +1,158 @@
+package postgrestests
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/childproc"
+	"github.com/ballastdb/ballast/internal/testing/slow"
+	"github.com/ballastdb/ballast/internal/testing/testcheck"
+	"github.com/ballastdb/ballast/internal/testing/testcluster"
+	"github.com/ballastdb/ballast/tests/internal/fixture"
+	"github.com/ballastdb/ballast/tests/internal/shadowtest"
+)
+
+// program is the shop's service: the guide's Python, and testdata/shop.py.txt.
+type program struct {
+	*fixture.Process
+	t   *testing.T
+	dir string
+}
+
+func (s *shop) startProgram() *program {
+	t := s.t
+	python, err := exec.LookPath(cmp.Or(os.Getenv("PYTHON"), "python3"))
+	testcheck.Must(t, err)
+	library, err := filepath.Abs("../../sdk/python/src")
+	testcheck.Must(t, err)
+	env := []string{"PYTHONPATH=" + library, "PYTHONDONTWRITEBYTECODE=1"}
+	probe := exec.CommandContext(t.Context(), python, "-c", "import ballast, psycopg")
+	if probe.Env = env; probe.Run() != nil {
+		t.Skip("psycopg, or what the library needs, is not installed for PYTHON")
+	}
+	rest, err := os.ReadFile("testdata/shop.py.txt")
+	testcheck.Must(t, err)
+	var urls []string
+	for _, m := range s.cluster.Members {
+		urls = append(urls, "https://"+m.HTTPAddress)
+	}
+	token := strings.TrimSpace(s.run("ballast token create shop --role writer --ledger usd 2> /dev/null", 0))
+	env = append(env, "BALLAST_URL="+strings.Join(urls, ","), "BALLAST_TOKEN="+token, "BALLAST_CA="+s.cluster.Member(1).TLS.CA)
+	p := &program{t: t, dir: t.TempDir()}
+	source := shadowtest.Blocks(t, guide, "python")[0] + string(rest)
+	p.Process = fixture.Start(t, childproc.Spec{Path: python, Args: []string{"-c", source, s.as("app")}, Env: env, Dir: p.dir}, token)
+	return p
+}
+
+// acknowledged returns a line with the id, the wallet and the cents of each call that was answered.
+func (p *program) acknowledged() []string {
+	text, _ := os.ReadFile(filepath.Join(p.dir, "acknowledged")) // there is none at first
+	lines := strings.Split(string(text), "\n")
+	return lines[:len(lines)-1]
+}
+
+// more waits until more calls were acknowledged.
+func (p *program) more() {
+	p.t.Helper()
+	want := len(p.acknowledged()) + 40
+	testcheck.Within(patience).Eventually(p.t, "more calls", func() bool {
+		select {
+		case <-p.Exited():
+			p.t.Fatal("the program has failed")
+		default:
+		}
+		return len(p.acknowledged()) >= want
+	})
+}
+
+func TestAMoveUnderLoad(t *testing.T) {
+	slow.Test(t)
+	const wallets = 202
+	s := newShop(t, wallets, testcluster.Options{})
+	s.prepare()
+	s.do(shadowtest.Blocks(t, shadowtest.Guide, "sql")[0], fmt.Sprintf(applySQL, `PERFORM ballast_shadow.add(
+		CASE WHEN amount > 0 THEN 'credit' ELSE 'charge' END, account::text, abs(amount), change, after - amount, after);`))
+	shadow := shadowtest.Start(t, s.bin, "--postgres", s.as("shadow"), "--query", "select id, cents from wallets")
+	p := s.startProgram()
+	p.more()
+	if report, _ := shadow.Report(); report.Total() != 0 || report.Compared == 0 {
+		t.Fatalf("the shadow reports %+v", report)
+	}
+	shadow.Stop()
+	s.do(fmt.Sprintf(applySQL, ""))
+	p.more()
+	s.do("DROP SCHEMA ballast_shadow CASCADE")
+
+	s.step(copyCommand, "202 balances")
+	p.more()
+	s.step(switchCommand, "Ballast serves")
+	p.more()
+	s.sink.Kill() // so that its tables lack acknowledged calls
+	p.more()
+	for _, m := range s.cluster.Members {
+		testcheck.Must(t, m.Kill())
+	}
+	s.step(leaveCommand, "PostgreSQL serves")
+	p.more()
+
+	testcheck.Must(t, s.cluster.StartAll())
+	_, err := s.cluster.WaitLeader(t.Context())
+	testcheck.Must(t, err)
+	s.startSink()
+	s.run(copyCommand, 1, "move settle")
+	s.run(switchCommand, 1, "move settle")
+	p.more()
+	s.step(settleCommand, "on standby")
+	s.run(settleCommand, 0, "Booked 0 changes")
+	p.more()
+	s.step(switchCommand, "Ballast serves")
+	p.more()
+
+	redelivery, err := s.client.Credit(t.Context(), "1", 5000, client.ID("old-1"), client.WithReference("evt_1"))
+	if err != nil || !redelivery.GetReplayed() {
+		t.Errorf("a redelivery is answered %v, %v", redelivery, err)
+	}
+	s.run("ballast topup policy 2 --below 10.00 --charge 50.00", 0)
+	s.run("ballast chargeback old-2 --id dispute-2", 0, "-20.00", "paused")
+	testcheck.Must(t, os.WriteFile(filepath.Join(p.dir, "end"), nil, 0o600))
+	p.WantExit(0)
+
+	calls := append(p.acknowledged(), "dispute-2 2 -5000")
+	t.Logf("%d calls were acknowledged", len(calls))
+	s.wantOnce(wallets, calls)
+}
+
+// wantOnce checks the ledger by its balances. It then goes back, and checks the table by its ids.
+func (s *shop) wantOnce(wallets int, calls []string) {
+	moved := map[string]int64{}
+	var rows []string
+	for _, line := range calls {
+		var id, wallet string
+		var cents int64
+		_, err := fmt.Sscan(line, &id, &wallet, &cents)
+		testcheck.Must(s.t, err)
+		moved[wallet] += cents
+		rows = append(rows, fmt.Sprintf("('%s', %s, %d)", id, wallet, cents))
+	}
+	seen := 0
+	for a, err := range s.client.ListAccounts(s.t.Context(), client.Filter{Ledger: "usd"}) {
+		testcheck.Must(s.t, err)
+		if seen++; a.GetPosted() != 3000+moved[a.GetId()] {
+			s.t.Errorf("wallet %s has %d, want %d", a.GetId(), a.GetPosted(), 3000+moved[a.GetId()])
+		}
+	}
+	if seen != wallets {
+		s.t.Errorf("the ledger has %d wallets, want %d", seen, wallets)
+	}
+	s.step(backCommand, "PostgreSQL serves")
+	s.wantEqual()
+	s.wantSQL(`SELECT string_agg(id, ' ') FROM (VALUES `+strings.Join(rows, ",")+`) acknowledged (id, wallet, cents)
+		FULL JOIN (SELECT * FROM changes WHERE id NOT LIKE 'old-%') booked USING (id, wallet, cents)
+		WHERE acknowledged.id IS NULL OR booked.id IS NULL`, "null")
+}
