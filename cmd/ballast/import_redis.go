@@ -48,6 +48,7 @@ func newImportRedisCommand(a *cli.App) *cobra.Command {
 			return err
 		}
 		book.SetLedger(denominated.scale, denominated.asset)
+		book.StopAtDoubt = true
 		options.File, options.Balances = book.Name(), book
 		if ids.Given() && book.Server == nil {
 			return cli.Usagef("--scripts and --ids need --connect. Load the dump into a Redis server, and import from that server")

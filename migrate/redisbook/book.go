@@ -43,6 +43,8 @@ type Book struct {
 	// Round rounds balances that have more decimals than the ledger, as floating-point arithmetic
 	// leaves them.
 	Round bool
+	// StopAtDoubt makes a doubt about the unit an error. Without it, such a doubt is a warning.
+	StopAtDoubt bool
 
 	findings
 }
@@ -349,11 +351,8 @@ const (
 
 // checkUnit returns an error if the user did not name the unit and the balances do not show it.
 func (b *Book) checkUnit() error {
-	if b.Unit == Minor && b.rounded > b.found/2 {
-		b.warn("most balances have a fraction of a minor unit. If 12.50 means 12.50, give --major-units instead")
-	}
-	if warning := b.minorUnits.Warning(cells.Units{MinorUnits: true}, b.Scale, b.Asset); b.Unit == Minor && b.Size == "" && warning != "" {
-		b.warn(warning)
+	if b.Unit == Minor {
+		return b.checkMinorUnits()
 	}
 	if b.Unit != Undecided || b.Scale == 0 || b.whole.count <= b.decimal.count {
 		return nil
@@ -364,9 +363,8 @@ func (b *Book) checkUnit() error {
 	others := "no balance has a decimal point"
 	switch {
 	case b.decimal.count >= minDecimals && b.decimal.count*wholePerDecimal >= b.whole.count:
-		b.warn(fmt.Sprintf("most balances are whole numbers, and are read as major units. %s has %s: %s",
+		return b.doubt(fmt.Sprintf("most balances are whole numbers, and are read as major units. %s has %s: %s",
 			b.whole.place, b.whole.text, advice))
-		return nil
 	case b.decimal.count > 0:
 		others = fmt.Sprintf("only %s significant decimals (%s has %s)",
 			render.Count(b.decimal.count, "balance has", "balances have"), b.decimal.place, b.decimal.text)
@@ -374,6 +372,33 @@ func (b *Book) checkUnit() error {
 		others = "all decimals are zeros"
 	}
 	return &importer.UsageError{Problem: fmt.Sprintf("%s has %s, and %s: %s", b.whole.place, b.whole.text, others, advice)}
+}
+
+// checkMinorUnits reports a doubt about minor units. A unit that is named by its size settles it.
+func (b *Book) checkMinorUnits() error {
+	const fractions = "most balances have a fraction of a minor unit. If 12.50 means 12.50, give --major-units instead"
+	hasFractions := b.rounded > b.found/2
+	switch {
+	case b.Size == "" && hasFractions:
+		return b.doubt(fmt.Sprintf("%s. Otherwise, give --unit %s", fractions, cells.UnitOf(b.Scale)))
+	case b.Size == "":
+		return b.doubt(b.minorUnits.Warning(cells.Units{MinorUnits: true}, b.Scale, b.Asset))
+	case hasFractions:
+		b.warn(fractions)
+	}
+	return nil
+}
+
+// doubt reports a doubt about the unit, unless it is empty.
+func (b *Book) doubt(text string) error {
+	if text == "" {
+		return nil
+	}
+	if b.StopAtDoubt {
+		return &importer.UsageError{Problem: text}
+	}
+	b.warn(text)
+	return nil
 }
 
 // seen remembers, by hashes, where each account was read.

@@ -14,6 +14,7 @@ import (
 
 	"github.com/ballastdb/ballast/doors/redis/keys"
 	"github.com/ballastdb/ballast/internal/testing/redistest"
+	"github.com/ballastdb/ballast/migrate/cells"
 	"github.com/ballastdb/ballast/migrate/importer"
 )
 
@@ -215,6 +216,33 @@ func TestOddValuesDoNotSettleTheUnit(t *testing.T) {
 	}
 	redis.Do(t, "MSET a 12.50 b 3.25")
 	checkSays(t, b, "give --major-units instead")
+}
+
+func TestADoubtAboutTheUnitStopsAnImport(t *testing.T) {
+	redis := redistest.Start(t)
+	for name, c := range map[string]struct {
+		balances      string
+		unit          Unit
+		scale         uint32
+		flag, settles string
+	}{
+		"mostly whole":             {each(0, 100, " %d 1250") + each(0, 50, " odd%d 12.5"), Undecided, 2, "--major-units", "1"},
+		"fractions of minor units": {" a 12.50 b 3.25", Minor, 2, "--unit 0.01", "0.01"},
+		"a finer ledger":           {" a 1250", Minor, 4, "--unit 0.0001", "0.0001"},
+	} {
+		redis.Do(t, "FLUSHALL", "MSET"+c.balances)
+		b := bookOf(t, "{account}")
+		b.Server, b.Unit, b.Round, b.StopAtDoubt = server(t, "redis://"+redis.Address), c.unit, true, true
+		b.SetLedger(c.scale, "USD")
+		if _, err := rows(t, b); err == nil || !strings.Contains(err.Error(), c.flag) {
+			t.Errorf("%s: %v", name, err)
+		}
+		b.Unit, b.Size = Named, cells.Unit(c.settles)
+		b.SetLedger(c.scale, "USD")
+		if _, err := rows(t, b); err != nil {
+			t.Errorf("%s, with the flag: %v", name, err)
+		}
+	}
 }
 
 // TestUnitOfRules: the rules of redis_keys say it.

@@ -99,7 +99,7 @@ func TestCentsInALedgerOfScale6(t *testing.T) {
 	redis := redistest.Start(t)
 	redis.Do(t, "SET b:ann 1250")
 	fromRedis := "import redis --timeout 2m --ledger usd --match b:* --connect redis://" + redis.Address
-	s.says(t, 0, fromRedis+" --minor-units --dry-run", warning)
+	s.says(t, 2, fromRedis+" --minor-units", warning)
 	s.says(t, 0, fromRedis+" --unit 0.01", "ann gets 12.500000")
 }
 
@@ -154,7 +154,7 @@ func TestANamedUnitDrawsNoWarningAboutMinorUnits(t *testing.T) {
 	m.says("ledger create fine --asset USD --scale 4", 0)
 	m.primary.Do(t, "SET balance:ann 63542")
 	command := "import redis --dry-run --ledger fine --match 'balance:*' --connect redis://" + m.primary.Address
-	m.says(command+" --minor-units", 0, "--minor-units reads")
+	m.says(command+" --minor-units", 2, "--minor-units reads")
 	if out := m.says(command+" --unit 0.0001", 0, "6.3542"); strings.Contains(out, "--minor-units") {
 		t.Error(out)
 	}
