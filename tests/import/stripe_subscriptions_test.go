@@ -45,7 +45,7 @@ func TestMovingStripesSubscriptionsByTheManual(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	steps := regexp.MustCompile("(?s)```python\n(.*?)```.*python3 plans.py > plans.csv\nballast import plans.csv (.*?)```").FindSubmatch(page)
+	steps := regexp.MustCompile("(?s)```python\n(.*?)```.*python3 plans.py > plans.csv &&\nballast import plans.csv (.*?)```").FindSubmatch(page)
 	if steps == nil {
 		t.Fatal("the recipe has no script or no import")
 	}
@@ -54,7 +54,7 @@ func TestMovingStripesSubscriptionsByTheManual(t *testing.T) {
 		dir := t.TempDir()
 		for name, content := range map[string]string{
 			"subscriptions.csv": stripeExport, "plans.py": script,
-			"left.csv": "customer,left\ncus_ann,400\ncus_moved,1500\ncus_trial,80\ncus_leaves,300\ncus_half,900\ncus_year,0\ncus_quits,50\n",
+			"left.csv": "subscription,left\nsub_1,400\nsub_2,1500\nsub_3,80\nsub_4,300\nsub_5,900\nsub_6,0\nsub_7,50\n",
 		} {
 			if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
 				t.Fatal(err)
