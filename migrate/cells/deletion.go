@@ -11,9 +11,11 @@ import (
 var (
 	deletionName = regexp.MustCompile(`deleted|deletion|isdelete|delete(at|date|time|flag|flg|ind|mark)|` +
 		`^delete$|^(is)?del(flag|flg)|gelöscht`)
-	// keptName has the names that say the opposite, and aboutDeletion those that say neither.
-	keptName      = regexp.MustCompile(`(not|non|un)deleted`)
+	// aboutDeletion has the names that do not say whether a row is deleted.
 	aboutDeletion = regexp.MustCompile(`canbedeleted|deletionprotect|(allow|prevent)deletion`)
+	// keptName has the names that say the opposite. It is matched against words, because a prefix may
+	// end in "un" or "non", as in mailgun_deleted.
+	keptName = regexp.MustCompile(`notdeleted|\b(is)?(not|non|un) ?deleted`)
 
 	saysDeleted = SetOf("x, -1, deleted")
 )
@@ -26,8 +28,8 @@ func deletionColumn(name []string) func(cell string) Meaning {
 		return nil
 	}
 	isDeleted := func(cell string) bool { return IsYes(cell) || IsDate(cell) || saysDeleted.Has(strings.ToLower(cell)) }
-	if keptName.MatchString(letters) {
-		isDeleted = func(cell string) bool { return no.Has(strings.ToLower(cell)) }
+	if keptName.MatchString(strings.Join(name, " ")) {
+		isDeleted = isNo
 	}
 	return func(cell string) Meaning {
 		if isDeleted(cell) {

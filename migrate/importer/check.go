@@ -63,8 +63,7 @@ type plan struct {
 
 	children   lines // the rows of 0 whose account has a parent
 	zeroGrants lines // the rows of 0 that have the terms of a grant
-	// repeatedGrants are the grants without ids that equal an earlier row.
-	repeatedGrants tally
+	copies     lines // the rows without ids that equal an earlier row
 	// apostropheColumns are the columns of accounts, if an apostrophe was removed there.
 	apostropheColumns []int
 
@@ -201,8 +200,8 @@ func (p *plan) read(ctx context.Context, t *table.Table, reader *reading) error 
 		}
 		if err == nil {
 			unitCheck.See(decimal)
-			if reader.IDFromRow && reader.copies.at(line.Line) > 1 && next.isGrant {
-				p.repeatedGrants.add(&next, next.account)
+			if reader.IDFromRow && reader.copies.at(line.Line) > 1 {
+				p.copies.add(line.Line)
 			}
 			for _, d := range detectors {
 				d.see(line.Cells, &next)

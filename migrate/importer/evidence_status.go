@@ -58,7 +58,9 @@ func newStatusDetector(r *reading, summary *Summary) *statusDetector {
 		case cancels:
 			meaning, mixed = cancellation, true
 		case slices.Contains(r.marks.statuses, position) && !mixed:
-			meaning = cells.PlanStatus
+			meaning = cells.PlanStatusColumn(name)
+		case r.readsPlans() && cells.HasOtherStatuses(name) && !mixed:
+			continue
 		}
 		if meaning != nil && !slices.Contains(notStatuses, position) && !r.isAmount(position) {
 			sums := &StatusSums{Column: name, mixed: mixed}

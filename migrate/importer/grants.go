@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/ballastdb/ballast/internal/limits"
 	"github.com/ballastdb/ballast/internal/opinfo"
@@ -256,7 +257,7 @@ func newTermsDetector(r *reading) *termsDetector {
 		case r.price < 0 && r.namesTerm(header, "price"):
 			add(position, "--price", always)
 		case r.readsPlans():
-			d.addInterval(position, strings.Join(slices.DeleteFunc(words, intervalNameWords.Has), " "))
+			d.addInterval(position, strings.Join(slices.DeleteFunc(cells.PlanWords(header), intervalNameWords.Has), " "))
 		}
 	}
 	return d
@@ -273,7 +274,7 @@ func (d *termsDetector) addInterval(position int, name string) {
 	if intervalCountNames.Has(name) && d.plans.everyCount < 0 {
 		d.columns = append(d.columns, termsColumn{position: position, flag: "--every-count", counts: func(text string, parsed *row) bool {
 			count, err := strconv.ParseInt(cells.Whole(text), 10, 16)
-			return err == nil && count > 1 && !strings.HasPrefix(parsed.every, strconv.FormatInt(count, 10))
+			return err == nil && count > 1 && strings.TrimRightFunc(parsed.every, unicode.IsLetter) != strconv.FormatInt(count, 10)
 		}})
 	}
 }

@@ -254,38 +254,28 @@ func (c *listComparison) show(key listKey) {
 	}
 }
 
-// checkRepeatedRows stops the import if a list has two balances for an account, or a grant twice.
-// With times, a file of opening balances may be a history of movements.
-func (r *run) checkRepeatedRows() error {
+// checkRepeatedRows stops the import if a list has two balances for an account, or a row twice.
+// With times, a file of opening balances may be a history of movements, so only copies count.
+func (r *run) checkRepeatedRows() (err error) {
 	p := r.plan
-	if !r.readsBalances() && (!r.OpeningBalances || p.layout.timed) {
+	if !r.readsBalances() && !r.OpeningBalances {
 		return nil
 	}
-	cash := newKeys(r.seed)
-	defer cash.close()
-	err := p.spool.each(false, func(next *row) error {
-		if next.isGrant || p.badLines.has(next.line) {
-			return nil
-		}
-		return cash.add(next.account, next.line)
-	})
-	if err != nil {
+	again := slices.Clone(p.copies)
+	if r.readsBalances() || !p.layout.timed {
+		err = r.findSecondBalances(again.add)
+	}
+	if err != nil || len(again) == 0 {
 		return err
 	}
-	var again lines
-	err = cash.repeated(func(_, line, _ int) error {
-		again.add(line)
+	var repeated tally
+	note := func(next *row) error {
+		if again.has(next.line) && !p.zeroGrants.has(next.line) {
+			repeated.add(next, next.account)
+		}
 		return nil
-	})
-	repeated := p.repeatedGrants
-	if err == nil && len(again) > 0 {
-		err = p.spool.each(false, func(next *row) error {
-			if again.has(next.line) {
-				repeated.add(next, next.account)
-			}
-			return nil
-		})
 	}
+	err = errors.Join(p.spool.each(false, note), p.empty.list.each(false, note))
 	if repeated.rows > 0 {
 		p.report(evidence{
 			topic:   aboutRepeats,
@@ -295,4 +285,26 @@ func (r *run) checkRepeatedRows() error {
 		}, r.Accept)
 	}
 	return err
+}
+
+// findSecondBalances calls found with each row, even one of 0, whose account has cash in another.
+func (r *run) findSecondBalances(found func(line int)) error {
+	p, cash := r.plan, newKeys(r.seed)
+	defer cash.close()
+	err := p.spool.each(false, func(next *row) error {
+		if next.isGrant || p.badLines.has(next.line) {
+			return nil
+		}
+		return cash.add(next.account, next.line)
+	})
+	if err == nil && !r.Total { // the rows of 0 are parts of a sum
+		err = p.empty.rows.intersect(cash, found)
+	}
+	if err != nil {
+		return err
+	}
+	return cash.repeated(func(_, line, _ int) error {
+		found(line)
+		return nil
+	})
 }

@@ -2,6 +2,7 @@ package importer
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -17,7 +18,7 @@ import (
 
 // planMarks are the positions of such columns.
 type planMarks struct {
-	statuses, trialEnds, lastPeriodFlags, cancellationDates, periodStarts []int
+	statuses, trialFlags, trialEnds, lastPeriodFlags, cancellationDates, periodStarts []int
 	// lastPeriod has the rules of PlanColumns.LastPeriod.
 	lastPeriod []leaveOut
 }
@@ -34,7 +35,7 @@ func (r *reading) findPlanMarks() planMarks {
 	return planMarks{
 		statuses: named(cells.HasPlanStatuses), trialEnds: named(cells.HasTrialEnds), periodStarts: named(cells.HasPeriodStarts),
 		lastPeriodFlags: named(cells.SaysLastPeriod), cancellationDates: named(cells.HasCancellationDates),
-		lastPeriod: r.rules(r.LastPeriod),
+		trialFlags: named(cells.SaysTrial), lastPeriod: r.rules(r.LastPeriod),
 	}
 }
 
@@ -50,21 +51,34 @@ func (r *reading) firstDate(row []string, columns ...int) time.Time {
 }
 
 // isTrial reports whether a row's present period is a trial. A plan that begins when the period
-// ends has not been paid for yet.
+// ends has not been paid for yet. But if it is active, it may be in a short first period.
 func (r *reading) isTrial(row []string, s schedule, d planDates) (bool, error) {
 	trialEnd := r.firstDate(row, r.marks.trialEnds...)
-	if trialEnd.After(d.end) && !s.isNear(trialEnd, d.end) {
+	saysTrial := anyCell(row, r.marks.statuses, cells.IsTrial) || anyCell(row, r.marks.trialFlags, cells.IsYes)
+	switch {
+	case s.isNear(trialEnd, d.end):
+		return true, nil
+	case trialEnd.After(d.end), saysTrial && !trialEnd.IsZero():
 		return false, fmt.Errorf("its trial ends on %s, but its period on %s. Give the trial's end as the end of the period",
 			inWords(trialEnd), inWords(d.end))
+	case saysTrial, !s.isNear(d.from, d.end), d.from.Equal(d.start):
+		return saysTrial, nil
+	case !anyCell(row, r.marks.statuses, cells.IsActive):
+		return true, nil
+	case !d.mayHaveMoved:
+		return false, errors.New("the plan is active, but it begins when its period ends, as after a trial. If the period was paid for, " +
+			"give --period-starts with the column of the period's start. Otherwise write trialing as the status")
 	}
-	saysTrial := slices.ContainsFunc(r.marks.statuses, func(column int) bool { return cells.IsTrial(cell(row, column)) })
-	return saysTrial || s.isNear(trialEnd, d.end) || s.isNear(d.from, d.end) && !d.from.Equal(d.start), nil
+	return false, nil
+}
+
+func anyCell(row []string, columns []int, is func(cell string) bool) bool {
+	return slices.ContainsFunc(columns, func(column int) bool { return is(cell(row, column)) })
 }
 
 // isLastPeriod reports whether a row says that its plan ends with the present period.
 func (r *reading) isLastPeriod(row []string, s schedule, end time.Time) bool {
-	return matches(r.marks.lastPeriod, row) ||
-		slices.ContainsFunc(r.marks.lastPeriodFlags, func(column int) bool { return cells.IsYes(cell(row, column)) }) ||
+	return matches(r.marks.lastPeriod, row) || anyCell(row, r.marks.lastPeriodFlags, cells.IsYes) ||
 		slices.ContainsFunc(r.marks.cancellationDates, func(column int) bool { return s.isNear(r.firstDate(row, column), end) })
 }
 

@@ -258,7 +258,7 @@ func (r *row) planInWords(zone *time.Location, scale uint32) string {
 // explainDates says why the cluster has refused the end of a plan's period.
 func (r *row) explainDates(now time.Time) string {
 	if r.isTrial {
-		return "a trial needs cluster version 14"
+		return "a trial needs cluster version 14: finish the upgrade with ballast cluster raise-version"
 	}
 	anchor, _ := time.ParseInLocation(wallClockLayout, r.from, now.Location()) // parseSchedule has written it
 	s := newSchedule(r.every, anchor)

@@ -3,6 +3,9 @@ package importer
 import (
 	"strings"
 	"testing"
+	"time"
+
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
 // saidOfPlan returns what a dry run says about one plan that has a further column.
@@ -21,6 +24,16 @@ func TestACancellationEndsAPlanOrStopsTheImport(t *testing.T) {
 		{"cancel_at_period_end", "true", ends},
 		{"Cancel At Period End", "1.0", ends},
 		{"cancelAtPeriodEnd", "f", renews},
+		{"CANCELATPERIODEND", "true", ends},
+		{"cancel_at_period_end", "x", "--last-period 'cancel_at_period_end=x'"},
+		{"cancel_at_period_end", "NaN", renews},
+		{"canceledat", "2027-01-02", "--leave-out 'canceledat=any-date'"},
+		{"auto_renew", "off", "--last-period 'auto_renew=off'"},
+		{"is_paused", "true", "--last-period 'is_paused=true'"},
+		{"state", "paused", "--last-period 'state=paused'"},
+		{"state", "CA", renews},
+		{"tax_status", "exempt", renews},
+		{"email_status", "pending", renews},
 		{"cancel_at", "4072550400", ends},
 		{"Canceled At (UTC)", "2099-01-19 23:59:59", ends},
 		{"cancel_at", "NULL", renews},
@@ -62,12 +75,42 @@ func TestATrialStartsItsPlanWhenItEnds(t *testing.T) {
 	for _, c := range []struct{ column, cell, want string }{
 		{"Status", "trialing", trial},
 		{"Trial End (UTC)", "2099-01-20 00:00", trial},
+		{"TRIALEND", "2099-01-20", trial},
+		{"is_trial", "true", trial},
+		{"on_trial", "1", trial},
+		{"is_trial", "false", "the rest of a plan"},
+		{"had_trial", "true", "the rest of a plan"},
+		{"trial_period", "1", "the rest of a plan"},
+		{"status,trial_end", "trialing,2099-01-12", "its trial ends on 12 January 2099"},
 		{"trial_ends_at", "2026-10-20", "the rest of a plan"},
 		{"trial_ends_at", "2099-02-20", "its trial ends on 20 February 2099"},
 	} {
 		if text := saidOfPlan(t, c.column, c.cell); !strings.Contains(text, c.want) || strings.Contains(text, "warning") {
 			t.Errorf("%v:\n%s", c, text)
 		}
+	}
+}
+
+// A subscriber who signs up before her billing anchor pays for a short first period.
+func TestAnActivePlanThatBeginsAtItsPeriodsEndIsNoTrial(t *testing.T) {
+	anchored := func(o *Options) { o.From = "ends" }
+	if text := saidOfPlan(t, "status,start", "active,2099-01-05", anchored); !strings.Contains(text, "give --period-starts") {
+		t.Error(text)
+	}
+	text := saidOfPlan(t, "status,start", "active,2099-01-05", anchored, func(o *Options) { o.PeriodStarts = "start" })
+	if !strings.Contains(text, "the rest of a plan") || !strings.Contains(text, "<nil>") {
+		t.Error(text)
+	}
+}
+
+func TestATrialThatAnOldClusterRefusesKeepsItsID(t *testing.T) {
+	r := &run{Options: Options{Attempt: 1}, plan: &plan{zone: time.UTC}, report: &Report{RefusedReasons: map[string]int64{}, attempt: 1}}
+	r.lookupFailed = true
+	trial := &row{planTerms: planTerms{perPeriod: 1, isTrial: true}}
+	r.recordRefusal(t.Context(), trial, &ballastv1.Result{Code: ballastv1.ResultCode_RESULT_CODE_CONFLICTING_TERMS})
+	text := r.report.RefusedRows[0].Detail + ". " + r.report.RetryAdvice()
+	if strings.Contains(text, "new id") || !strings.Contains(text, "raise-version") || !strings.Contains(text, "--attempt 2") {
+		t.Error(text)
 	}
 }
 
@@ -82,6 +125,9 @@ func TestAPeriodOfSeveralIntervalsNeedsItsCount(t *testing.T) {
 		{"interval_count", "3", counted, "every 3months"},
 		{"interval_count", "1", with(), "<nil>"},
 		{"interval_count", "3", func(o *Options) { o.EveryIs = "3months" }, "<nil>"},
+		{"interval_count", "3", func(o *Options) { o.EveryIs, o.From = "30d", "ends" }, "give --every-count 'interval_count'"},
+		{"intervalcount", "3", with(), "give --every-count 'intervalcount'"},
+		{"currentperiodstart", "2098-07-20", with(), "would have renewed on 20 August 2098"},
 		{"interval_count", "0", counted, "it must be a whole number from 1"},
 		{"interval_count", "24", counted, `period "24months", expected`},
 		{"billing_interval", "yearly", with(), "give --every 'billing_interval'"},

@@ -179,9 +179,10 @@ func (r *run) recordDuplicate() {
 }
 
 func (r *run) recordRefusal(ctx context.Context, next *row, result *ballastv1.Result) {
-	needsNewID := isCausedByRow(result.GetCode())
+	needsNewID := isCausedByRow(next, result.GetCode())
 	r.report.needsNewID = r.report.needsNewID || needsNewID
-	r.report.transient = r.report.transient || !needsNewID && opinfo.OfCode(result.GetCode()).Transient()
+	mayPassLater := opinfo.OfCode(result.GetCode()).Transient() || awaitsVersion(next, result.GetCode())
+	r.report.transient = r.report.transient || !needsNewID && mayPassLater
 	detail := r.detail(next, result)
 	if len(r.report.RefusedRows) < maxListed && r.isRepeat(ctx, next, result) {
 		detail = "it was already applied in another system, before the balances were moved here"
@@ -221,15 +222,21 @@ func (r *run) detail(next *row, result *ballastv1.Result) string {
 	if next.isPlan() && result.GetCode() == ballastv1.ResultCode_RESULT_CODE_CONFLICTING_TERMS {
 		advice = next.explainDates(time.Unix(0, r.issuedAt).In(r.plan.zone))
 	}
-	if isIDUsed := !r.DryRun || result.GetReplayed(); isIDUsed && isCausedByRow(result.GetCode()) {
+	if isIDUsed := !r.DryRun || result.GetReplayed(); isIDUsed && isCausedByRow(next, result.GetCode()) {
 		advice += ". The corrected row needs a new id"
 	}
 	return advice
 }
 
 // isCausedByRow reports whether only other terms in the row can overcome a refusal.
-func isCausedByRow(code ballastv1.ResultCode) bool {
-	return code == ballastv1.ResultCode_RESULT_CODE_GRANT_ENDED || code == ballastv1.ResultCode_RESULT_CODE_CONFLICTING_TERMS
+func isCausedByRow(next *row, code ballastv1.ResultCode) bool {
+	return code == ballastv1.ResultCode_RESULT_CODE_GRANT_ENDED ||
+		code == ballastv1.ResultCode_RESULT_CODE_CONFLICTING_TERMS && !awaitsVersion(next, code)
+}
+
+// awaitsVersion reports whether a row was refused because the cluster's version has no trials.
+func awaitsVersion(next *row, code ballastv1.ResultCode) bool {
+	return next.isTrial && code == ballastv1.ResultCode_RESULT_CODE_CONFLICTING_TERMS
 }
 
 // advice explains what a refusal means in an import, if that is not obvious.

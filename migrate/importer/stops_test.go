@@ -31,6 +31,11 @@ func TestADoubtAboutMoneyStopsTheImport(t *testing.T) {
 			"account,amount\na,1.50\nb,2.25\na,1.50\n", with(asOpening, withoutIDs), `"a" more than once (line 4)`,
 			accept(aboutRepeats), "a 300, b 225",
 		},
+		"a dated row twice": {
+			"account,amount,day\na,1.50,2026-01-01\na,1.50,2026-01-01\n", with(asOpening, withoutIDs, func(o *Options) { o.Time = "day" }),
+			`"a" more than once (line 3)`, accept(aboutRepeats), "a 300",
+		},
+		"a balance and a 0": {head + "1,a,1.50\n2,a,0\n", asOpening, `"a" more than once (line 3)`, accept(aboutRepeats), "a 150"},
 		"two snapshots": {
 			"id,account,day,balance\n1,a,2026-01-01,1.50\n2,a,2026-02-01,2.25\n",
 			func(o *Options) { o.Amount, o.Time, o.Accept = "balance", "day", []string{aboutBalance} }, "--accept repeats",
@@ -75,6 +80,12 @@ func TestAFileWithOneReadingGoesOn(t *testing.T) {
 			"id,account,amount,ends\n1,a,1.50,\n2,a,5.00,never\n3,a,5.00,never\n",
 			with(asOpening, func(o *Options) { o.Expires = "ends" }), "a 1150",
 		},
+		"no cash, and a pack": {
+			"id,account,amount,ends\n1,a,0,\n2,a,5.50,never\n", with(asOpening, func(o *Options) { o.Expires = "ends" }), "a 550",
+		},
+		"cash, and a pack that is used up": {
+			"id,account,amount,ends\n1,a,5.50,\n2,a,0,never\n", with(asOpening, func(o *Options) { o.Expires = "ends" }), "a 550",
+		},
 		"other ways to write a status": {"id,account,amount,status\n1,a,1.50,paid\n2,a,2.25,NULL\n3,a,4.00,ｐａｉｄ\n", with(), "a 775"},
 		"the states of addresses":      {"id,account,amount,state\n1,a,1.50,CA\n2,b,2.25,\n", with(), "a 150, b 225"},
 		"the statuses of customers":    {"id,account,amount,status\n1,a,1.50,active\n2,b,2.25,gold\n", asOpening, "a 150, b 225"},
@@ -97,6 +108,10 @@ func TestAFlagOfDeletionIsRecognisedUnderAnyName(t *testing.T) {
 		"del_flg":            {"1", "0"},
 		"deleted_date_key":   {"2026-03-14", "0001-01-01"},
 		"deletion_status":    {"deleted", "none"},
+		"mailgun_deleted":    {"true", "false"},
+		"RUNDELETED":         {"true", "false"},
+		"crm_is_not_deleted": {"0.0", "1.0"},
+		"ISNOTDELETED":       {"false", "true"},
 		"not_deleted":        {"false", "true"},
 	} {
 		content := "id,account,amount," + column + "\n1,a,5.50," + cells.kept + "\n"
