@@ -13,8 +13,8 @@ var (
 		`^delete$|^(is)?del(flag|flg)|gelöscht`)
 	// aboutDeletion has the names that do not say whether a row is deleted.
 	aboutDeletion = regexp.MustCompile(`canbedeleted|deletionprotect|(allow|prevent)deletion`)
-	// keptName has the names that say the opposite. It is matched against words, because a prefix may
-	// end in "un" or "non", as in mailgun_deleted.
+	// keptName has the names that say the opposite. It is matched against words, because a prefix
+	// may end in "un" or "non", as in mailgun_deleted.
 	keptName = regexp.MustCompile(`notdeleted|\b(is)?(not|non|un) ?deleted`)
 
 	saysDeleted = SetOf("x, -1, deleted")

@@ -45,7 +45,8 @@ func TestMovingStripesSubscriptionsByTheManual(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	steps := regexp.MustCompile("(?s)```python\n(.*?)```.*python3 plans.py > plans.csv &&\nballast import plans.csv (.*?)```").FindSubmatch(page)
+	const scriptAndImport = "(?s)```python\n(.*?)```.*python3 plans.py > plans.csv &&\nballast import plans.csv (.*?)```"
+	steps := regexp.MustCompile(scriptAndImport).FindSubmatch(page)
 	if steps == nil {
 		t.Fatal("the recipe has no script or no import")
 	}
