@@ -195,6 +195,29 @@ func TestAGrantThatPaysAReversedWriteOffGetsTheRefund(t *testing.T) {
 	}
 }
 
+func TestALatePaymentPaysAReversedWriteOffBeforeGrantsDo(t *testing.T) {
+	for name, c := range map[string]struct {
+		before             []event
+		paid, left, earned int64
+	}{
+		"unpaid debt":           {[]event{{overruns, 80}}, 80, 1000, 80_00},
+		"bad debt":              {[]event{{overdraws, 80}, {overruns, 80}}, 80, 1000, 80_00},
+		"debt of a chargeback":  {[]event{{paysIn, 80}, {spends, 80}, {losesCredit, 0}}, 80, 1000, 80_00},
+		"a grant pays the rest": {[]event{{overruns, 80}}, 30, 950, 35_00},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := life{law: 21, version: newest, scale: 2}.live()
+			s.add(c.before...)
+			s.add(event{writesOff, 0}, event{buysPack, 100}, event{paysIn, c.paid}, event{paysAfterAll, 0})
+			must(s.state.Rebuild(nil))
+			if left := s.grants()[0].Left / s.unit; left != c.left || s.posted() != c.left {
+				t.Errorf("the pack has %d and the account %d, want %d for both", left, s.posted(), c.left)
+			}
+			s.wantLines(t, map[sums.Line]int64{sums.LineEarned: c.earned, sums.LineBadDebt: 0})
+		})
+	}
+}
+
 func TestDebtFromBeforeTheRaiseStaysEarned(t *testing.T) {
 	s := life{law: 20, version: format.Version13, scale: 2}.live()
 	s.add(event{overruns, 100})

@@ -150,16 +150,21 @@ func (u *unit) payDebt(t *accountDraft) {
 			e.addPart(g, n, false)
 		}
 	}
-	plain, held := u.plainBalance(t)
-	d.backing = min(d.backing, held)
-	free := saturatingSub(saturatingAdd(plain, d.owed), d.backing)
-	u.state.debts.pay(d, min(d.owed, free), nil)
+	u.payWithCash(d)
 	if d.disputed > 0 && u.disputedOn(d) != d.disputed {
 		if e == nil {
 			e = u.addDebtEntry(t)
 		}
 		u.noteDisputed(e, d)
 	}
+}
+
+// payWithCash pays debt from charges with the cash that no hold has set aside.
+func (u *unit) payWithCash(d *debtDraft) {
+	plain, held := u.plainBalance(d.owner)
+	d.backing = min(d.backing, held)
+	free := saturatingSub(saturatingAdd(plain, d.owed), d.backing)
+	u.state.debts.pay(d, min(d.owed, free), nil)
 }
 
 // addDebtEntry begins an entry whose parts move money between grants and the plain balance.

@@ -18,7 +18,7 @@ import "math"
 //     allowances.
 //   - openPeriod and useOfPeriod, for a change of plan or an alert: the grants of one period.
 //   - spansPaidBy and disputesWith, if a payment goes back: that payment's spans and disputes.
-//   - cashDisputesAfter, if cash comes back after disputes: the disputes since the cash left.
+//   - cashDisputesAfter, if money comes back: the disputes and write-offs since it left.
 //   - debtTable.pay and refundDebt, if debt is paid or refunded: the spans in that stretch.
 //   - stretches.add, if a dispute's debt changes: the account's later disputes.
 //   - payoffsFor and oldchargeback.go, under older cluster versions: the account's kept grants.

@@ -88,7 +88,8 @@ func (u *unit) writeOff(r *request, mv movement, amount int64) {
 }
 
 // undoWriteOff reverses what still stands of a write-off, or a part of that. Like a chargeback, it
-// makes debt whatever floors, debt limits and freezes say. before is the sum of earlier reversals.
+// makes debt whatever floors, debt limits and freezes say, and takes cash before grants. That cash
+// is the late payment. before is the sum of earlier reversals.
 func (u *unit) undoWriteOff(r *request, t *accountDraft, before int64) {
 	if !u.checkConditions(r, t, format.SideDebit) || r.refusedBy(u.levelsOf(t), flagClosed, format.CodeAccountClosed) {
 		return
@@ -109,7 +110,11 @@ func (u *unit) undoWriteOff(r *request, t *accountDraft, before int64) {
 	case amount > room:
 		r.refuseAmount(format.CodeOverflow, format.SideDebit, amount, 0)
 	default:
-		u.acceptReversal(r, u.oweWrittenOff(r, t, v, v.writtenOff.take(amount, debtParts{})), before)
+		e := u.oweWrittenOff(r, t, v, v.writtenOff.take(amount, debtParts{}))
+		u.payWithCash(t.debt)
+		u.noteDisputed(e, t.debt)
+		u.noteUnpaid(t)
+		u.acceptReversal(r, e, before)
 	}
 }
 
@@ -144,7 +149,9 @@ func (u *unit) oweWrittenOff(r *request, t *accountDraft, of *disputeDraft, part
 	e := u.postUnwritten(r, t, parts)
 	u.addDebt(r, e, t, parts.sum()-parts.other, backing)
 	d.unpaid += parts.unpaid
-	u.noteDisputed(e, d)
+	if parts.disputed > 0 { // it looks at every open record, and a refund may cancel thousands
+		u.noteDisputed(e, d)
+	}
 	u.noteUnpaid(t)
 	return e
 }
