@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -93,8 +94,13 @@ func (c entryColumns) fillsGrant(row []string) bool {
 	return false
 }
 
-// checkExportedEntry rejects an entry that would turn a grant's credit into cash.
+// checkExportedEntry rejects an entry that would turn a write-off into a sale, or a grant's credit
+// into cash.
 func (r *reading) checkExportedEntry(row []string, parsed *row) error {
+	if !r.isList && strings.Contains(optionalCell(row, r.entry.details), `"write_off":true`) {
+		return errors.New("the entry is a write-off or its reversal, and the import would book it as a payment or a charge. " +
+			"Leave such rows out with --skip-bad, and then give up the remaining debt with ballast write-off")
+	}
 	if !parsed.credit || parsed.isGrant || !r.entry.fillsGrant(row) {
 		return nil
 	}

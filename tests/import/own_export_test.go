@@ -107,3 +107,14 @@ func TestExportedEntriesThatFillAGrantAreBadRows(t *testing.T) {
 		"--leave-out kind=debit", "4 rows skipped", `"grant_created"`, `"reversal"`, `"top_up_succeeded"`, `"allowance_granted"`)
 	to.holds("ann 1000")
 }
+
+func TestAnExportedWriteOffIsNotImportedAsAPayment(t *testing.T) {
+	t.Parallel()
+	from, to := openLabelShop(t), openLabelShop(t)
+	for _, command := range []string{"account create ann --ledger usd", "credit ann 9.00", "charge ann 25.00", "write-off ann --all"} {
+		from.must(strings.Fields(command)...)
+	}
+	const flags = "--create-accounts --id sequence --account credit_account --kind-is credit --accept kind --skip-bad --leave-out kind=debit"
+	to.load(1, from.file(from.must("export", "entries", "-")), flags, "1 row skipped", "ballast write-off")
+	to.holds("ann 900")
+}
