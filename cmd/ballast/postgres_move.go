@@ -107,7 +107,7 @@ func showCopied(a *cli.App, c pgmove.Copied, view any, headline string) error {
 }
 
 func newPostgresSwitchCommand(a *cli.App) *cobra.Command {
-	var rechargeStopped bool
+	var rechargeStopped, ignoreReplicas bool
 	var maxStop time.Duration
 	cmd := &cobra.Command{
 		Use: "switch", Short: "Stop the table's writers, and let Ballast serve", Long: postgresSwitchHelp,
@@ -121,9 +121,10 @@ func newPostgresSwitchCommand(a *cli.App) *cobra.Command {
 		},
 	}
 	cmd.Flags().BoolVar(&rechargeStopped, "recharge-stopped", false, "confirm that no old auto-recharge is running")
+	cmd.Flags().BoolVar(&ignoreReplicas, "ignore-replicas", false, "do not wait for PostgreSQL's replicas")
 	durationflag.Var(cmd.Flags(), &maxStop, "max-stop", 5*time.Second, "give up if writes would stop for longer")
 	return postgresStep(a, cmd, func(ctx context.Context, c *client.Client, m *pgmove.Move) error {
-		s, err := m.Switch(ctx, c, maxStop)
+		s, err := m.Switch(ctx, c, maxStop, ignoreReplicas)
 		switch {
 		case err != nil:
 			return err

@@ -12,7 +12,7 @@ import (
 )
 
 // DecideUnbooked says what to do about the rows that a way back or settling has not booked.
-const DecideUnbooked = "Book by hand what is due, and then run: DELETE FROM ballast_move.unbooked"
+const DecideUnbooked = "Book what is due, and then empty ballast_move.unbooked: see " + guide + "#if-ballast-is-down"
 
 // Booked is the outcome of a way back, or of settling.
 type Booked struct {

@@ -50,8 +50,8 @@ type copier struct {
 	standby *ballastv1.Account
 	wallets map[string]*wallet
 	keys    map[keyCap]key
-	// sent has the ids that the ledger has, and whether each is a payment.
-	sent map[string]bool
+	// sent has what was sent under each id.
+	sent map[string]payment
 	pass int
 
 	mu       sync.Mutex
@@ -88,7 +88,7 @@ func (m *Move) newCopier(ctx context.Context, c *client.Client) (*copier, error)
 		return nil, err
 	}
 	k := &copier{
-		Move: m, client: c, scale: ledger.GetScale(), wallets: map[string]*wallet{}, keys: map[keyCap]key{}, sent: map[string]bool{},
+		Move: m, client: c, scale: ledger.GetScale(), wallets: map[string]*wallet{}, keys: map[keyCap]key{}, sent: map[string]payment{},
 		Copied: Copied{Ledger: m.ledger, Warnings: []string{}},
 	}
 	if err := k.checkSettled(ctx); err != nil {

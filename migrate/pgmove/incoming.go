@@ -28,8 +28,10 @@ type incoming struct {
 	rows [][]any
 	// through is the newest entry that the rows include.
 	through uint64
-	// last is the newest operation's entry, which has no rows yet.
+	// last is the newest entry that a caller has asked for. It has no rows yet.
 	last *ballastv1.Entry
+	// refusable has the entries whose repeat PostgreSQL could have refused.
+	refusable []int64
 }
 
 // add takes the next entry.
@@ -40,12 +42,16 @@ func (in *incoming) add(ctx context.Context, e *ballastv1.Entry) error {
 	if in.through = e.GetSequence(); e.GetExcess() > 0 { // the next entry has the rest of this charge
 		in.through++
 	}
-	if e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_REVERSAL && e.GetOperationId() == in.last.GetOperationId() {
+	switch {
+	case standby.IsAutomatic(e): // it may stand between the two entries of a refund
+		in.addRows(e)
+	case e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_REVERSAL && e.GetOperationId() == in.last.GetOperationId():
 		in.last.Amount += e.GetAmount() // the refund of such a charge has two entries too
-		return nil
+	default:
+		in.addRows(in.last)
+		in.last = e
 	}
-	in.addRows(in.last)
-	if in.last = e; len(in.rows) < rowsAtOnce {
+	if len(in.rows) < rowsAtOnce {
 		return nil
 	}
 	return in.flush(ctx)
@@ -65,6 +71,9 @@ func (in *incoming) addRows(e *ballastv1.Entry) {
 	} else if hold := activity.HoldOf(e); hold != "" && (activity.BeginsCharge(e) || !e.GetHold().GetInParts()) {
 		id = hold
 	}
+	if in.serving == Postgres && isRefusable(e) {
+		in.refusable = append(in.refusable, int64(e.GetSequence()))
+	}
 	var spender *string
 	if keys := e.GetSpenders(); len(keys) > 0 {
 		spender = &keys[0]
@@ -79,6 +88,14 @@ func (in *incoming) addRows(e *ballastv1.Entry) {
 		})
 		id += "/to" // the second side of a transfer
 	}
+}
+
+// isRefusable reports whether a caller has asked for money in return for something that it may
+// still withhold. If the answer was lost, the caller has repeated the call in PostgreSQL. A refusal
+// there leaves no trace, and no balance rules one out, because a key's budget can refuse too.
+func isRefusable(e *ballastv1.Entry) bool {
+	isOwed := activity.BeginsCharge(e) || e.GetOverrun() || e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_CHARGEBACK
+	return reconcile.Moved(e) != 0 && !activity.IsSystem(e.GetDebitAccount()) && !isOwed && !standby.IsAutomatic(e)
 }
 
 func kindOf(e *ballastv1.Entry, units int64) string {
@@ -123,7 +140,7 @@ func (m *Move) book(ctx context.Context, from source, b *Booked) error {
 		err = m.setFences(ctx, false)
 	}
 	if err == nil {
-		err = m.setAside(ctx, b)
+		err = m.setAside(ctx, in.refusable, b)
 	}
 	if err == nil {
 		err = m.runBook(ctx, b)
@@ -136,23 +153,24 @@ func (m *Move) book(ctx context.Context, from source, b *Booked) error {
 }
 
 // setAside takes the rows out that PostgreSQL has already, and lists those that need a decision.
-func (m *Move) setAside(ctx context.Context, b *Booked) error {
+func (m *Move) setAside(ctx context.Context, refusable []int64, b *Booked) error {
 	const sql = `WITH known AS (
 		SELECT i.entry, bool_or(c.account::text = i.account AND c.amount = i.amount) AS same
 		FROM ballast_move.incoming i JOIN ballast_move.changes c ON c.id::text = i.id GROUP BY 1
 	), taken AS (
 		DELETE FROM ballast_move.incoming
-		WHERE entry IN (SELECT entry FROM known) OR automatic AND $1 AND at > coalesce($2::timestamptz, '-infinity') RETURNING *
+		WHERE entry IN (SELECT entry FROM known UNION ALL SELECT unnest($3::bigint[]))
+			OR automatic AND $1 AND at > coalesce($2::timestamptz, '-infinity') RETURNING *
 	), listed AS (
 		INSERT INTO ballast_move.unbooked SELECT taken.*, CASE WHEN automatic THEN 'Ballast has booked this by itself while PostgreSQL served'
-			ELSE 'PostgreSQL has this id with another account or amount' END
+			WHEN same IS NULL THEN 'PostgreSQL may have refused a repeat' ELSE 'PostgreSQL has this id with another account or amount' END
 		FROM taken LEFT JOIN known USING (entry) WHERE same IS NOT TRUE
 	) SELECT count(*) FROM known WHERE same`
 	if err := m.exec(ctx, "ANALYZE ballast_move.incoming"); err != nil {
 		return err
 	}
 	var repeats int
-	err := m.conn.QueryRow(ctx, sql, m.serving == Postgres, m.leftAt).Scan(&repeats)
+	err := m.conn.QueryRow(ctx, sql, m.serving == Postgres, m.leftAt, refusable).Scan(&repeats)
 	b.Repeats += repeats
 	return err
 }

@@ -128,10 +128,11 @@ func (m *Move) exec(ctx context.Context, sql string, args ...any) error {
 }
 
 // begin begins a transaction in which row-level security is an error, because a hidden wallet would
-// count as empty. It takes no snapshot yet.
+// count as empty. Its commit survives a crash, whatever the role's settings. It takes no snapshot
+// yet.
 func (m *Move) begin(ctx context.Context, isolation string) error {
 	return m.exec(ctx, "BEGIN ISOLATION LEVEL "+isolation+"; SET LOCAL row_security = off; SET LOCAL statement_timeout = 0; "+
-		"SET LOCAL idle_in_transaction_session_timeout = 0")
+		"SET LOCAL idle_in_transaction_session_timeout = 0; SET LOCAL synchronous_commit = on")
 }
 
 // commit saves the state, and ends the transaction.
@@ -200,6 +201,6 @@ func (m *Move) explainFeed(watching context.Context, err error) error {
 	if watching.Err() != nil {
 		return fmt.Errorf("%w: the feed has not come to its end in time", client.ErrUnavailable)
 	}
-	return fmt.Errorf("cannot read the ledger's entries after those that PostgreSQL has: %w. If this is the right cluster, and it was "+
-		"restored or replaced, see %s#if-the-cluster-is-lost", err, guide)
+	return fmt.Errorf("cannot read the ledger's entries after those that PostgreSQL has: %w. If they have expired while Ballast served, "+
+		"go back with --without-ballast, and then settle. If the cluster was restored or replaced, see %s#if-the-cluster-is-lost", err, guide)
 }

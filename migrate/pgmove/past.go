@@ -15,38 +15,46 @@ import (
 // This file brings the ids that PostgreSQL has applied, so that no repeat takes effect in the
 // ledger. A payment comes with its account and amount, so that it can be disputed.
 
-// change is an id to bring. Only a payment has an account and an amount.
+// change is an id to bring.
 type change struct {
-	id, account string
-	paid        int64
+	id string
+	payment
+}
+
+// payment is what a chargeback can take. It is zero for other changes.
+type payment struct {
+	account string
+	// paid leaves out what PostgreSQL has refunded.
+	paid int64
 }
 
 // readChanges returns the payments and the recent ids that the ledger does not have yet.
 func (k *copier) readChanges(ctx context.Context) (changes []change, _ error) {
 	add := func(c change) {
-		if isPayment, sent := k.sent[opid.Canonical(c.id)]; !sent || !isPayment && c.paid > 0 {
-			k.sent[opid.Canonical(c.id)] = c.paid > 0
+		if before, sent := k.sent[opid.Canonical(c.id)]; !sent || c.account != "" && c.payment != before {
+			k.sent[opid.Canonical(c.id)] = c.payment
 			changes = append(changes, c)
 		}
 	}
 	k.Payments, k.IDs = 0, 0
-	const query = `id::text, (amount < 0)::text, account::text, CASE WHEN payment AND amount > 0 THEN amount::text END
+	const query = `id::text, (amount < 0)::text, account::text,
+		CASE WHEN payment AND amount > 0 THEN greatest(amount - abs(coalesce(refunded, 0)), 0)::text END
 		FROM ballast_move.changes WHERE id IS NOT NULL AND (payment OR recent)`
 	err := k.eachRow(ctx, "changes", query, func(cells [][]byte) (err error) {
 		c := change{id: string(cells[0])}
 		if w := k.wallets[string(cells[2])]; cells[3] != nil && w != nil && w.readIn == k.pass {
-			k.Payments++
 			c.account = string(cells[2])
 			c.paid, err = k.parse("amount", cells[3])
-			add(c)
-			return err
 		}
-		k.IDs++
-		add(c)
+		if add(c); c.paid > 0 {
+			k.Payments++
+		} else {
+			k.IDs++
+		}
 		if string(cells[1]) == "true" { // a job that names its hold is charged under this id
 			add(change{id: opid.ChargeOf(c.id)})
 		}
-		return nil
+		return err
 	})
 	return changes, err
 }
@@ -68,7 +76,7 @@ func (k *copier) sendChanges(ctx context.Context, changes []change) error {
 		case opinfo.Applied(r):
 		case r.GetCode() != ballastv1.ResultCode_RESULT_CODE_CONFLICT || r.GetSequence() == 0:
 			k.refuse("id %q: %s", c.id, opinfo.CodeInWords(r.GetCode()))
-		case c.paid > 0:
+		case c.account != "":
 			if err := k.compareWithEntry(ctx, c, r.GetSequence()); err != nil {
 				return err
 			}
@@ -82,7 +90,7 @@ func (k *copier) sendChanges(ctx context.Context, changes []change) error {
 func (k *copier) compareWithEntry(ctx context.Context, c change, sequence uint64) error {
 	e, err := k.client.Entry(ctx, sequence)
 	switch {
-	case errors.Is(err, client.ErrExpired), err == nil && e.GetCreditAccount() == c.account && e.GetAmount() == c.paid:
+	case errors.Is(err, client.ErrExpired), err == nil && e.GetCreditAccount() == c.account && max(e.GetAmount(), e.GetAsked()) == c.paid:
 		return nil
 	case err != nil:
 		return err
@@ -90,8 +98,8 @@ func (k *copier) compareWithEntry(ctx context.Context, c change, sequence uint64
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if len(k.Warnings) < maxListed {
-		k.Warnings = append(k.Warnings, fmt.Sprintf("the id of payment %q belongs to entry %d, which has another account or amount. "+
-			"A redelivery is refused as a conflict, and a chargeback goes by that entry", c.id, sequence))
+		k.Warnings = append(k.Warnings, fmt.Sprintf("payment %q is entry %d of the ledger, which has another account or amount, or lacks "+
+			"a refund. Give each chargeback or refund of that payment its amount", c.id, sequence))
 	}
 	return nil
 }

@@ -18,7 +18,7 @@ import (
 const sinkEntries = `SELECT sequence, kind, log_time_ns, operation_id, reference, coalesce(caller, ''), coalesce(debit_account, ''),
 	coalesce(credit_account, ''), scale, (amount * 10::numeric ^ scale)::bigint, (uncharged * 10::numeric ^ scale)::bigint, spenders,
 	coalesce((details->>'excess')::bigint, 0), coalesce((details->>'overrun')::boolean, false), (details->>'opening_balance')::boolean,
-	(details->>'write_off')::boolean, coalesce(details->>'parent', ''), hold_id,
+	(details->>'write_off')::boolean, coalesce(details->>'parent', ''), details->>'charged_hold', hold_id,
 	coalesce((SELECT in_parts FROM %[1]s.holds h WHERE e.kind = 'hold_captured' AND e.uncharged IS NULL
 		AND h.account = e.debit_account AND h.id = e.hold_id AND h.created_sequence < e.sequence
 		ORDER BY h.created_sequence DESC LIMIT 1), false)
@@ -57,7 +57,7 @@ func scanEntry(row pgx.CollectableRow) (*ballastv1.Entry, error) {
 	var inParts bool
 	e := &ballastv1.Entry{}
 	err := row.Scan(&e.Sequence, &kind, &e.LogTime, &e.OperationId, &e.Reference, &e.Caller, &e.DebitAccount, &e.CreditAccount, &e.Scale,
-		&e.Amount, &e.Uncharged, &e.Spenders, &e.Excess, &e.Overrun, &e.OpeningBalance, &e.WriteOff, &e.Parent, &hold, &inParts)
+		&e.Amount, &e.Uncharged, &e.Spenders, &e.Excess, &e.Overrun, &e.OpeningBalance, &e.WriteOff, &e.Parent, &e.ChargedHold, &hold, &inParts)
 	e.Kind = ballastv1.EntryKind(ballastv1.EntryKind_value["ENTRY_KIND_"+strings.ToUpper(kind)])
 	if hold != nil {
 		e.Hold = &ballastv1.HoldChange{Id: *hold, InParts: inParts}

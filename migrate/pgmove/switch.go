@@ -23,16 +23,17 @@ type Switched struct {
 
 // Switch lets Ballast serve. It copies while PostgreSQL serves, and then once more while the
 // writers wait. If that would take longer than maxStop, PostgreSQL goes on serving.
-func (m *Move) Switch(ctx context.Context, c *client.Client, maxStop time.Duration) (s Switched, _ error) {
+func (m *Move) Switch(ctx context.Context, c *client.Client, maxStop time.Duration, ignoreReplicas bool) (s Switched, _ error) {
+	r := &replicas{Move: m, ignore: ignoreReplicas}
 	if m.serving == Ballast {
-		return Switched{Ledger: m.ledger, Warnings: []string{}, Already: true}, nil
+		return Switched{Ledger: m.ledger, Warnings: []string{}, Already: true}, r.confirm(ctx)
 	}
 	k, err := m.newCopier(ctx, c)
 	if err != nil {
 		return s, err
 	}
 	// The second copy is short, so few balances change before the stop.
-	for _, step := range []func(context.Context) error{k.checkBook, k.copyWhileServing, k.awaitSink, k.copyWhileServing} {
+	for _, step := range []func(context.Context) error{k.checkBook, k.copyWhileServing, k.awaitSink, r.check, k.copyWhileServing} {
 		if err := step(ctx); err != nil {
 			return s, err
 		}
@@ -58,7 +59,7 @@ func (m *Move) Switch(ctx context.Context, c *client.Client, maxStop time.Durati
 		return s, fmt.Errorf("the ledger has left its standby, but PostgreSQL has not confirmed the switch. "+
 			"Run the command again, which says what to do: %w", err)
 	}
-	return Switched{Copied: k.Copied, StoppedSeconds: time.Since(since).Seconds()}, nil
+	return Switched{Copied: k.Copied, StoppedSeconds: time.Since(since).Seconds()}, r.confirm(ctx)
 }
 
 func (k *copier) copyDuringStop(ctx context.Context, since time.Time, maxStop time.Duration) error {

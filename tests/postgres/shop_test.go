@@ -30,6 +30,7 @@ const (
 	moveSQL
 	keysSQL
 	finishSQL
+	decideSQL
 )
 
 // The guide's commands.
