@@ -153,9 +153,12 @@ func (m *Move) book(ctx context.Context, from source, b *Booked) error {
 }
 
 // setAside takes the rows out that PostgreSQL has already, and lists those that need a decision.
+// The move's position may lie between the two entries of a refund. So if a refund comes first, its
+// id does not prove a repeat.
 func (m *Move) setAside(ctx context.Context, refusable []int64, b *Booked) error {
 	const sql = `WITH known AS (
-		SELECT i.entry, bool_or(c.account::text = i.account AND c.amount = i.amount) AS same
+		SELECT i.entry, bool_or(c.account::text = i.account AND c.amount = i.amount) AS same,
+			bool_or(i.kind = 'reversal') AND i.entry = (SELECT min(entry) FROM ballast_move.incoming WHERE NOT automatic) AS split
 		FROM ballast_move.incoming i JOIN ballast_move.changes c ON c.id::text = i.id GROUP BY 1
 	), taken AS (
 		DELETE FROM ballast_move.incoming
@@ -163,9 +166,10 @@ func (m *Move) setAside(ctx context.Context, refusable []int64, b *Booked) error
 			OR automatic AND $1 AND at > coalesce($2::timestamptz, '-infinity') RETURNING *
 	), listed AS (
 		INSERT INTO ballast_move.unbooked SELECT taken.*, CASE WHEN automatic THEN 'Ballast has booked this by itself while PostgreSQL served'
+			WHEN split THEN 'PostgreSQL has this id. If this is the rest of a refund, book it under another id'
 			WHEN same IS NULL THEN 'PostgreSQL may have refused a repeat' ELSE 'PostgreSQL has this id with another account or amount' END
-		FROM taken LEFT JOIN known USING (entry) WHERE same IS NOT TRUE
-	) SELECT count(*) FROM known WHERE same`
+		FROM taken LEFT JOIN known USING (entry) WHERE same IS NOT TRUE OR split
+	) SELECT count(*) FROM known WHERE same AND NOT split`
 	if err := m.exec(ctx, "ANALYZE ballast_move.incoming"); err != nil {
 		return err
 	}

@@ -93,3 +93,17 @@ func TestAFailoverKeepsTheSwitch(t *testing.T) {
 	s.run(switchCommand+" --timeout 3s", 1, "although Ballast serves", "absent", "settle --force")
 	s.run(switchCommand+" --ignore-replicas", 0, "serves already")
 }
+
+func TestARefundThatThePositionSplitsIsNotLost(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, 1, oneMember)
+	s.prepare()
+	s.step(switchCommand, "Ballast serves")
+	s.run("set -e; ballast hold create 1 2.00 --id job; ballast charge 1 4.00 --hold job; ballast refund job --id refund", 0)
+	s.awaitSink("refund")
+	pgtest.Await(t, s.as("owner"), "(SELECT count(*) = 2 FROM ballast.entries WHERE kind = 'reversal')")
+	s.sink.Kill()
+	s.do("UPDATE ballast.position SET link = 0, sequence = (SELECT min(sequence) FROM ballast.entries WHERE kind = 'reversal')")
+	s.step(leaveCommand, "Booked 2 changes")
+	s.run(settleCommand, 5, "unbooked reversal 1 refund 2.00", "the rest of a refund")
+}
