@@ -77,8 +77,8 @@ type planTerms struct {
 	perPeriod, rollover int64
 	// from is a time by the clocks of the file's zone.
 	every, from, name string
-	// isTrial means that the plan starts when the present period ends, and isLastPeriod that it does
-	// not renew then.
+	// isTrial means that the plan starts when the present period ends, and isLastPeriod that it
+	// does not renew then.
 	isTrial, isLastPeriod bool
 }
 

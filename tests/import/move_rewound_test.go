@@ -116,7 +116,7 @@ func moveFromRedisThatLosesDataInARehearsal(m *move) {
 	m.says("redis move status --wait", 5, "masked-a lost 10.00 14.93", "masked-b charged", "send each lost change to Redis again")
 	m.says("redis move status --wait", 5, "masked-c lost 10.00 10.00", "masked-d lost")
 
-	// Once the lost payment is back, a later change is no reason to send that payment a second time.
+	// Once the lost payment is back, a later change is no reason to send that payment again.
 	for _, change := range []string{"INCRBY b:masked-d 500", "DECRBY b:masked-d 1"} {
 		m.primary.Do(m.t, change)
 		m.says("redis move status --wait", 5, "masked-d charged")
