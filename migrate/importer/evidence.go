@@ -60,7 +60,7 @@ func newDetectors(r *reading, summary *Summary) []detector {
 	amounts := newCurrencyDetector(r)
 	return []detector{
 		amounts, newPriceDetector(amounts), newKindDetector(r), &markDetector{reading: r}, newStatusDetector(r, summary),
-		&balanceDetector{reading: r}, newFeeDetector(r), newTermsDetector(r), &hiddenGrantsDetector{reading: r},
+		&balanceDetector{reading: r}, newFeeDetector(r), newTermsDetector(r), &hiddenGrantsDetector{reading: r}, newDebtDetector(r),
 	}
 }
 

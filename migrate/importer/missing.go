@@ -3,6 +3,7 @@ package importer
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/ballastdb/ballast/migrate/table"
 )
@@ -17,7 +18,7 @@ func (m Mapping) adviceFor(missing *table.MissingColumnError) string {
 		return fmt.Sprintf("--map %s reads files with these columns: run the same command with it", name)
 	}
 	for _, name := range missing.Names {
-		text += fmt.Sprintf("\n  %s: %s", name, m.flagFor(name))
+		text += fmt.Sprintf("\n  %s: %s", name, strings.Join(m.flagsFor(name), "\n  "+name+": "))
 	}
 	if m.readsLabels() && slices.Contains(missing.Names, m.Amount) {
 		text += "\nIf the file has only labels, give --labels-only."
@@ -28,7 +29,8 @@ func (m Mapping) adviceFor(missing *table.MissingColumnError) string {
 	return text
 }
 
-func (m Mapping) flagFor(column string) string {
+// flagsFor returns the advice for each flag that names a column.
+func (m Mapping) flagsFor(column string) (flags []string) {
 	for _, c := range []struct{ column, flag string }{
 		{m.ID, "name the column of the rows' ids with --id, or make ids from their content with --id-from-row"},
 		{m.Account, "name the column of the account with --account, or one account for the whole file with --to-account"},
@@ -53,16 +55,19 @@ func (m Mapping) flagFor(column string) string {
 		{m.PriceCurrency, "name the column of the prices' currency with --price-currency, or one for the whole file with --price-currency-is"},
 	} {
 		if c.column == column {
-			return c.flag
+			flags = append(flags, c.flag)
 		}
 	}
+	if len(flags) > 0 {
+		return flags
+	}
 	if slices.Contains(m.labelColumns(), column) {
-		return "name the column of a label with --label KEY=COLUMN, or a column of JSON objects with --labels"
+		return []string{"name the column of a label with --label KEY=COLUMN, or a column of JSON objects with --labels"}
 	}
 	if slices.Contains(m.IDWithout, column) {
-		return "--id-without or id_without of the mapping names it; correct the name there"
+		return []string{"--id-without or id_without of the mapping names it; correct the name there"}
 	}
-	return "--leave-out or [leave_out] of the mapping names it; correct the name there"
+	return []string{"--leave-out or [leave_out] of the mapping names it; correct the name there"}
 }
 
 // builtInFor returns the built-in mapping that fits these columns; empty if there is none.

@@ -195,6 +195,8 @@ func (s *Summary) describe(next *row) string {
 	verb := "pays"
 	if next.credit {
 		verb = "gets"
+	} else if s.OpeningBalances && next.eventTime == 0 {
+		verb = "owes"
 	}
 	when := ""
 	if next.eventTime != 0 {
