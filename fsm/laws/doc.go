@@ -24,7 +24,7 @@
 //  18. Delivered work is paid for, unless a debt limit is stated.
 //  19. A dead card is tried once, and a limit always holds.
 //  20. Debt beyond the overdraft is earned when it is paid.
-//  21. A write-off gives nothing to spend.
+//  21. A write-off only removes debt.
 //
 // A Judge follows one history, whoever made it. Laws 4 and 5, and a part of law 7, compare two
 // histories, and laws 11 to 13 need a price list, so they are in the tests. These generate

@@ -13,6 +13,9 @@ type writeOffs struct {
 	// that the account had before.
 	undone     uint64
 	freeBefore int64
+	// isBack means that this step has brought written-off debt back, and isPaidByGrants that grants
+	// have paid debt since.
+	isBack, isPaidByGrants bool
 }
 
 // freeCash returns the plain balance that is not held.
@@ -20,7 +23,10 @@ func (a *account) freeCash() int64 { return a.plain() - a.held + a.pinned }
 
 func (j *Judge) followWriteOffs(c *change) {
 	switch e := c.entry; {
+	case e.Kind == format.EntryDebtPaid && c.isBack && c.toPlain > 0:
+		c.isPaidByGrants = true
 	case e.More().WriteOff && c.pays:
+		c.isBack = true
 		if c.writtenOff[e.Original] -= e.Amount; c.writtenOff[e.Original] < 0 {
 			j.report(21, c.account, "more comes back than was written off", "has %d left of entry %d", c.writtenOff[e.Original], e.Original)
 		}
@@ -38,7 +44,7 @@ func (j *Judge) followWriteOffs(c *change) {
 }
 
 // judgeWriteOffs checks that a step's reversal has freed no cash, if a later write-off still
-// stands.
+// stands, and that the reversal of a write-off has taken cash before grants.
 func (j *Judge) judgeWriteOffs(a *account, s *Step) {
 	for sequence, stands := range a.writtenOff {
 		if a.undone != 0 && len(s.Operations) == 1 && sequence > a.undone && stands > 0 && a.freeCash() > max(0, a.freeBefore) {
@@ -46,7 +52,12 @@ func (j *Judge) judgeWriteOffs(a *account, s *Step) {
 			break
 		}
 	}
-	a.undone = 0
+	if a.isPaidByGrants && len(s.Operations) == 1 && a.freeCash() > 0 {
+		if op := s.Operations[0]; op.Kind == format.KindReverse && op.GetSource().WriteOff {
+			j.report(21, a, "grants pay a reversed write-off before cash does", "has %d in cash", a.freeCash())
+		}
+	}
+	a.undone, a.isBack, a.isPaidByGrants = 0, false, false
 }
 
 // oweWrittenOff follows the reversal of a write-off. Whatever pays that debt has paid for what went
