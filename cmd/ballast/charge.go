@@ -22,7 +22,7 @@ func newChargeCommand(a *cli.App) *cobra.Command {
 		Use:   "charge ACCOUNT AMOUNT",
 		Short: "Book the cost of delivered work",
 		Long: "Book the cost of delivered work. What the account cannot pay becomes debt. " +
-			"If a debt limit is stated, the cost beyond it is written off as uncharged. " +
+			"If a debt limit is stated, the cost beyond it stays uncharged. " +
 			"A hold's work is charged once, even if the hold has expired or was voided. An AMOUNT of 0 only voids the hold.",
 		Example: "  ballast charge alice 45.50 --hold ride-4711\n  ballast charge alice 0.30 --id sms-17",
 		Args:    cli.Args("ACCOUNT", "AMOUNT"),
@@ -97,7 +97,7 @@ func viewUncharged(booked, uncharged int64, d denomination) (v unchargedView) {
 	v.Uncharged, v.UnchargedUnits = d.withUnits(uncharged)
 	if uncharged > 0 {
 		v.shortfall = fmt.Sprintf("%s stays uncharged: the balance and the debt limit cover only %s of %s.\n"+
-			"The rest is written off. To collect such costs in future, use --no-debt-limit with account set or ledger set.",
+			"The rest is never charged. To collect such costs in future, use --no-debt-limit with account set or ledger set.",
 			v.Uncharged, d.format(booked), d.format(booked+uncharged))
 	}
 	return v

@@ -11,8 +11,8 @@ import (
 	"github.com/ballastdb/ballast/server/outcome"
 )
 
-// From cluster version 14 on, only a debt limit that somebody has stated writes a cost off. This
-// file has what the raise to that version asks of the operator, and what it reports.
+// From cluster version 14 on, only a debt limit that somebody has stated leaves a cost uncharged.
+// This file has what the raise to that version asks of the operator, and what it reports.
 
 // How many names an answer has.
 const (
@@ -36,9 +36,9 @@ func (o *Service) checkDebtLimits(version uint32, keep []string) *outcome.Failur
 	if version < feature.OldestServed {
 		remove = feature.RaiseCommand + " && " + remove
 	}
-	failure := outcome.Precondition("nothing was raised, because these ledgers have the debt limit 0, and write off every cost above "+
+	failure := outcome.Precondition("nothing was raised, because these ledgers have the debt limit 0, and charge no cost above "+
 		"a balance: %s. Releases before 0.14.0 set that limit without asking, so choose for each ledger. To book such costs as debt, "+
-		"run this, and raise again: %s. To go on writing them off: ballast cluster raise-version --keep-debt-limit %s",
+		"run this, and raise again: %s. To leave them uncharged: ballast cluster raise-version --keep-debt-limit %s",
 		names, remove, inDoubt[0])
 	failure.Reason = ballastv1.Reason_REASON_DEBT_LIMITS_IN_DOUBT
 	return failure

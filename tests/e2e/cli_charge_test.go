@@ -24,7 +24,7 @@ func TestTheChargeCommand(t *testing.T) {
 	e.says("balance ann", "ann 2.00 10.00 8.00")
 	do("charge ann 11 --hold job") // an uncharged amount is no failure
 	e.says("charge ann 11 --hold job", "1.00 stays uncharged: the balance and the debt limit cover only 10.00 of 11.00")
-	e.says("charge ann 11 --hold job", "The rest is written off")
+	e.says("charge ann 11 --hold job", "The rest is never charged")
 	e.says("charge ann 11 --hold job --id mine", "always has the id job/charge")
 	e.says("charge ann 11 --hold job -o json", `"uncharged": "1.00", "uncharged_units": "100"`)
 	e.says("charge ann 12 --hold job", "used before for another operation: charge of 11.00 to ann (1.00 uncharged)")

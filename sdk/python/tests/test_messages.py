@@ -54,5 +54,5 @@ def test_a_remembered_refusal_says_so(client: Ballast, alice: str) -> None:
         assert ["earlier answer" in text for text in texts] == [is_remembered] * 2
     assert [text.count("retry_refused=True") for text in texts] == [1, 1]
     charges = [client.charge(alice, "5000.00", id=alice + "-job") for _ in range(2)]
-    assert "written off" in str(charges[1].error)
+    assert "never charged" in str(charges[1].error)
     assert "new id" not in "".join([*texts, str(charges[1].error)])

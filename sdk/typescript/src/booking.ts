@@ -44,7 +44,7 @@ async function charge(routes: Routes, bill: Bill): Promise<Booked> {
 /** Returns the refusal that the whole cost would have got. */
 function shortage({ account, amount }: Bill, { amount: available, operation, attempt }: AppliedAmount): InsufficientFundsError {
   const asked = round(amount, placesOf(available), "down");
-  const advice = "The rest is written off. To collect such costs in future, raise or remove the debt limit.";
+  const advice = "The rest is never charged. To collect such costs in future, raise or remove the debt limit.";
   const detail = `The account ${account} could pay ${available} of ${asked}. ${advice}`;
   return new InsufficientFundsError({ code: "insufficient_funds", status: 422, detail, operation, attempt, account, asked, available });
 }

@@ -117,7 +117,7 @@ func newClusterRaiseVersionCommand(a *cli.App) *cobra.Command {
 		}
 		return nil
 	})
-	cmd.Flags().StringSliceVar(&keep, "keep-debt-limit", nil, "`ledgers` that keep their debt limit of 0, and go on writing costs off")
+	cmd.Flags().StringSliceVar(&keep, "keep-debt-limit", nil, "`ledgers` that keep their debt limit of 0, and go on leaving costs uncharged")
 	return cmd
 }
 

@@ -64,7 +64,7 @@ def _shortage(bill: Bill, applied: AppliedAmount) -> InsufficientFundsError:
     """Returns the refusal that the whole cost would have got."""
     booked = to_text(applied.amount)
     detail = f"The account {bill.account} could pay {booked} of {bill.amount}."
-    detail += " The rest is written off. To collect such costs in future, raise or remove the debt limit."
+    detail += " The rest is never charged. To collect such costs in future, raise or remove the debt limit."
     problem = {"code": "insufficient_funds", "status": 422, "detail": detail, "attempt": applied.attempt}
     amounts = {"account": bill.account, "asked": bill.amount, "available": booked}
     return InsufficientFundsError(problem | amounts, applied.operation)
