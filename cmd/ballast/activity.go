@@ -243,6 +243,7 @@ type foundEntry struct {
 	Reference string `json:"reference"`
 	Operation string `json:"operation"`
 	Caller    string `json:"caller,omitempty"`
+	WriteOff  bool   `json:"write_off,omitempty"`
 	activity.Shortfall
 }
 
@@ -304,14 +305,14 @@ func newFindCommand(a *cli.App) *cobra.Command {
 			f := foundEntry{
 				e.GetSequence(), timetext.FormatFixed(activity.EffectiveTime(e)), account, opinfo.KindName(e.GetKind()),
 				d.format(cmp.Or(e.GetAmount(), e.GetHold().GetRemaining())), d.ledger, e.GetReference(), e.GetOperationId(), e.GetCaller(),
-				activity.ShortfallOf(e),
+				e.GetWriteOff(), activity.ShortfallOf(e),
 			}
 			found = append(found, f)
-			shown := f.Amount
+			kind, shown := f.Kind, f.Amount
 			if a.Format != render.CSV {
-				shown = d.format(activity.ShownUnits(e, account))
+				kind, shown = shownKind(kind, f.WriteOff), d.format(activity.ShownUnits(e, account))
 			}
-			g.Add(fmt.Sprint(f.Sequence), f.Time, f.Account, f.Kind, shown, f.Ledger, f.Reference, f.Operation, f.Caller)
+			g.Add(fmt.Sprint(f.Sequence), f.Time, f.Account, kind, shown, f.Ledger, f.Reference, f.Operation, f.Caller)
 		}
 		addColumnIfUsed(g, render.Column{Name: "uncharged", Right: true}, found, foundEntry.IfAny)
 		if account, err := c.Account(ctx, args[0], read.choice()...); err == nil {

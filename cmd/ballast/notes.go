@@ -88,6 +88,11 @@ func (n *notes) tell(ctx context.Context) {
 			n.say("If you win the dispute: ballast reverse %s --ledger %s", cmp.Or(sequenceCell(n.sequence), "SEQUENCE"), n.d.ledger)
 			n.tellObstacle(ctx, e.GetDebitAccount())
 		}
+	case op.GetWriteOff() != nil:
+		if a := after(ctx, n, n.outcome.GetAfter().GetAccount(), n.c.Account, subject(op)); a.GetAvailable() > 0 && !a.GetFrozen() {
+			n.say("%s can still spend %s, because a write-off leaves the overdraft and the grants. "+
+				"To prevent that: ballast account suspend %[1]s", activity.ShellWord(a.GetId()), n.d.format(a.GetAvailable()))
+		}
 	case op.GetReverse() != nil:
 		if e, _ := n.c.Entry(ctx, op.GetReverse().GetSequence()); e.GetTopUp() != nil {
 			n.tellObstacle(ctx, e.GetCreditAccount())

@@ -298,7 +298,7 @@ func (v *knownView) table() *render.Grid {
 			g.Add(cells...)
 			return g
 		}
-		add(kindColumn, e.Kind)
+		add(kindColumn, shownKind(e.Kind, e.WriteOff))
 		if e.Hold == "" || e.AmountUnits != "0" {
 			add(render.Column{Name: "amount", Right: true}, e.Amount)
 		}

@@ -121,8 +121,8 @@ func newWriteOffCommand(a *cli.App) *cobra.Command {
 		Use:   "write-off ACCOUNT AMOUNT | --all",
 		Short: "Give up what a customer owes",
 		Long: "Write off an account's debt. It is no sale and no gift, and it leaves what was earned as it is. If you refund an earlier " +
-			"charge or win an earlier dispute, that money cancels the write-off first. If the customer pays after all, reverse the " +
-			"write-off with ballast reverse.",
+			"charge or win an earlier dispute, that money cancels the write-off first. If the customer pays after all, credit the " +
+			"payment, and then reverse the write-off with ballast reverse.",
 		Example: "  ballast write-off bob 15.00 --id write-off-bob\n  ballast write-off bob --all",
 	}
 	return withAmountOrAll(a, cmd, "write off all that the account owes", func(account string, units int64) *ballastv1.Operation {

@@ -140,8 +140,12 @@ func explainNoCharge(ctx context.Context, c *client.Client, id, text, way string
 	known, _ := c.Operation(ctx, id) // without an answer, the general advice stays
 	switch e := known.GetEntry(); e.GetKind() {
 	case ballastv1.EntryKind_ENTRY_KIND_CREDIT, ballastv1.EntryKind_ENTRY_KIND_PAST_PAYMENT:
-		way = fmt.Sprintf("nothing was done. That id belongs to a credit. To take the credit back: ballast reverse %d --ledger %s",
-			e.GetSequence(), e.GetLedger())
+		what := "credit"
+		if e.GetWriteOff() {
+			what = "write-off"
+		}
+		way = fmt.Sprintf("nothing was done. That id belongs to a %s. To take the %[1]s back: ballast reverse %d --ledger %s",
+			what, e.GetSequence(), e.GetLedger())
 	case ballastv1.EntryKind_ENTRY_KIND_GRANT_CREATED, ballastv1.EntryKind_ENTRY_KIND_GRANT_SCHEDULED:
 		way = "nothing was done. That id belongs to a grant. To take the grant back: ballast grant revoke " + cli.ShellWord(id)
 	}

@@ -217,13 +217,10 @@ func (v *statementView) grid(brief bool) *render.Grid {
 		kind, price := e.Kind, e.Price
 		if brief {
 			at, code = cmp.Or(e.DueTime, at), cmp.Or(e.shownCodeName(), e.inheritedCode(), code)
-			price = e.inWords()
+			kind, price = shownKind(kind, e.WriteOff), e.inWords()
 		}
 		if brief && e.OpeningBalance && kind != "reversal" {
 			kind = "opening_balance"
-		}
-		if brief && e.WriteOff && kind != "reversal" {
-			kind = "write_off"
 		}
 		g.Add(strconv.FormatUint(e.Sequence, 10), at, kind, e.Amount, e.Posted, e.AmountUnits, e.PostedUnits,
 			e.Counterparty, e.EventTime, code, e.Reference, e.Operation,
@@ -258,4 +255,15 @@ func addMarkIfUsed(g *render.Grid, name string, entries []entryView, isMarked fu
 		}
 		return ""
 	})
+}
+
+// shownKind returns an entry's kind for a table, in which a write-off must not look like a payment.
+func shownKind(kind string, isWriteOff bool) string {
+	switch {
+	case !isWriteOff:
+		return kind
+	case kind == "reversal":
+		return "write_off_undone"
+	}
+	return "write_off"
 }

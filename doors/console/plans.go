@@ -65,6 +65,10 @@ func planWriteOff(_ *pageRequest, f *form) ([]*ballastv1.Operation, error) {
 		outcome := preview.GetOutcomes()[0]
 		before, after := outcome.GetBefore().GetAccount(), outcome.GetAfter().GetAccount()
 		f.Changes = []change{{"Balance of " + account.GetId(), before.GetPosted(), after.GetPosted()}}
+		if after.GetAvailable() > 0 && !after.GetFrozen() {
+			f.Effects = append(f.Effects, "The customer can still spend "+f.text(after.GetAvailable())+
+				", because a write-off leaves the overdraft and the grants. To prevent that, suspend the account.")
+		}
 	}
 	f.Effects = []string{
 		"The customer no longer owes " + f.text(units) + ". The books show it as written off, not as a payment or a gift.",

@@ -39,7 +39,7 @@ var revenueMeanings = map[string]string{
 	"breakage":                 "the value of what expired",
 	"returned":                 "money that went back to them",
 	"transferred in":           "money from other customers, and balances from another system",
-	"added by spending grants": "free or discounted credit that paid for a transfer",
+	"added by spending grants": "free or discounted credit that paid for a transfer, or for debt that no charge made",
 	"change in receivable":     "use on credit and debt brought over, less what was paid of it",
 	"deferred at close":        "what customers had paid for their credit at the end",
 	"receivable at close":      "what customers owe on their overdrafts, and older debt; already earned",

@@ -24,3 +24,12 @@ func TestDebtIsWrittenOffAndARefundCancelsThat(t *testing.T) {
 	s.send("refund", fieldsOf(refund, "reason", "gone"), 200, "A refund of 25.00 USD was made to bob", "!made to @usd")
 	s.read("?q=bob", "Available 10.00 USD", "Write-off cancelled")
 }
+
+func TestAWriteOffSaysThatTheOverdraftStays(t *testing.T) {
+	s := open(t)
+	s.do(client.NewCreateAccount("bob", "usd", client.Limits{Floor: new(int64(-5000))}), client.NewCharge("bob", 7000))
+	s.signInAs("eve")
+	const filledIn = "write-off?account=bob&reason=gone&review=yes&amount="
+	s.read(filledIn+"20", "!can still spend")
+	s.read(filledIn+"70", "can still spend 50.00 USD")
+}

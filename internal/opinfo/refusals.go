@@ -342,7 +342,7 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 		},
 	},
 	ballastv1.ResultCode_RESULT_CODE_ALREADY_REVERSED: {
-		Cause: "{subject} was reversed before", Remedy: "If a part of the entry is left, add [in_parts] to refund it",
+		Cause: "{subject} was reversed before", Remedy: "If a part of the entry is left, add [in_parts] to reverse that part",
 		StaffCause: "This charge was refunded before, whole or in part. Check the customer's page first.",
 		variants: []variant{
 			{when: sets("in_parts"), remedy: giveMore},
@@ -429,7 +429,8 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 	},
 	ballastv1.ResultCode_RESULT_CODE_EXCEEDS_DEBT: {
 		Available: "owed", Cause: "account {account} owes {available}, and only debt can be written off{in_ledger}",
-		Once: "it owes that much", StaffCause: "The customer does not owe that much.",
+		StaffCause: "The customer does not owe that much.",
+		variants:   []variant{{when: namesMost, remedy: "Write off a smaller amount, or all of the debt"}},
 	},
 	ballastv1.ResultCode_RESULT_CODE_PRICE_NEEDED: {
 		Cause:  "the allowance has a price, so a change of the present period needs a price too",

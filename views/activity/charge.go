@@ -39,6 +39,9 @@ func AskedInWords(r *ballastv1.Refusal) string {
 	if r.GetCharge() || step == "/charge" && r.GetKind() == ballastv1.EntryKind_ENTRY_KIND_DEBIT {
 		return "charge"
 	}
+	if r.GetResult().GetCode() == ballastv1.ResultCode_RESULT_CODE_EXCEEDS_DEBT { // its kind is that of a credit
+		return "write-off"
+	}
 	return opinfo.OfEntry(r.GetKind()).Asked
 }
 

@@ -46,7 +46,7 @@ var bookings = []struct {
 	{"chargebacks", deferredAccount, clearingAccount, (*ballastv1.Revenue).GetChargedBack},
 	{"transfers", transfersAccount, deferredAccount, fromOtherCustomers},
 	{"opening balances", openingAccount, deferredAccount, (*ballastv1.Revenue).GetOpeningBalances},
-	{"grants spent on transfers", givenAccount, deferredAccount, (*ballastv1.Revenue).GetAdded},
+	{"grants spent on transfers or debts", givenAccount, deferredAccount, (*ballastv1.Revenue).GetAdded},
 	{"change in receivable", receivableAccount, deferredAccount, receivableBeforeWriteOffs},
 	{"debt written off", badDebtAccount, receivableAccount, (*ballastv1.Revenue).GetBadDebt},
 	{"change in delivered and unpaid", unpaidAccount, notEarnedAccount, moreUnpaid},

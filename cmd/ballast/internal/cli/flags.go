@@ -102,7 +102,12 @@ func ParseKinds(names []string) (kinds []ballastv1.EntryKind, err error) {
 		return nil, nil
 	}
 	for name := range strings.SplitSeq(strings.Join(names, ","), ",") {
-		kind, ok := ballastv1.EntryKind_value["ENTRY_KIND_"+strings.ToUpper(strings.ReplaceAll(name, "-", "_"))]
+		wireName := strings.ToUpper(strings.ReplaceAll(name, "-", "_"))
+		if strings.HasPrefix(wireName, "WRITE_OFF") {
+			return nil, Usagef("--kind %q: a write-off is a credit with the mark write_off, so give --kind credit. "+
+				"To see what has undone one, give --kind reversal", name)
+		}
+		kind, ok := ballastv1.EntryKind_value["ENTRY_KIND_"+wireName]
 		if !ok || kind == 0 {
 			return nil, Usagef("--kind %q: want one of %s", name, strings.Join(kindNames(), ", "))
 		}
