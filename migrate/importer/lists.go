@@ -204,19 +204,31 @@ func (c *listComparison) check() error {
 	if err != nil || isRepeat { // a row of 0 has no entry that could show this
 		return err
 	}
+	onlyIDsDiffer := true
 	for _, key := range c.inOrderOfLines() {
-		if c.balances[key].differs() {
+		if b := c.balances[key]; b.differs() {
 			c.show(key)
+			onlyIDsDiffer = onlyIDsDiffer && !b.expired && b.before.Cmp(&b.listed) == 0
 		}
 	}
-	if differing := c.plan.summary.Changed; differing > 0 {
+	const areAdded = "these amounts are to be added to the earlier ones"
+	switch differing := c.plan.summary.Changed; {
+	case differing == 0:
+	case onlyIDsDiffer:
+		c.plan.report(evidence{
+			topic:   aboutBalance,
+			finding: render.Count(differing, "opening balance was", "opening balances were") + " imported already, under other ids",
+			advice:  "Give the same --id and --id-prefix as before, or leave those rows out",
+			unless:  areAdded,
+		}, c.Accept)
+	default:
 		c.plan.report(evidence{
 			topic:   aboutBalance,
 			finding: render.Count(differing, "opening balance does", "opening balances do") + " not match what was booked before",
 			advice: "An import only adds. If this file is a newer list, correct those accounts with ballast reverse, ballast credit " +
 				"--opening-balance or ballast grant create --opening-balance, and import only the other rows, with --opening-balances. " +
 				"ballast reconcile also finds the accounts that the list omits",
-			unless: "these amounts are to be added to the earlier ones",
+			unless: areAdded,
 		}, c.Accept)
 	}
 	return nil
