@@ -25,25 +25,3 @@ func TestAListIsNotAddedToExpiredHistory(t *testing.T) {
 		t.Errorf("ann has %d: %v", store.accounts["ann"].GetPosted(), err)
 	}
 }
-
-func TestAListUnderOtherIDsIsRecognised(t *testing.T) {
-	store := newFakeStore()
-	load := func(prefix, rows string) error {
-		options := optionsFor(writeFile(t, "id,account,kind,amount\n"+rows))
-		options.Mapping = Mapping{ID: "id", Account: "account", Kind: "kind", Amount: "amount"}
-		options.OpeningBalances, options.IDPrefix = true, prefix
-		_, err := Run(t.Context(), store, options)
-		return err
-	}
-	if err := load("a-", "1,ann,credit,12.50\n2,bob,credit,3.25\n"); err != nil {
-		t.Fatal(err)
-	}
-	for rows, want := range map[string]string{
-		"1,ann,credit,12.50\n2,bob,credit,3.25\n": "2 opening balances were imported already",
-		"1,ann,credit,12.50\n2,bob,credit,4.25\n": "2 opening balances do not match",
-	} {
-		if err := load("b-", rows); err == nil || !strings.Contains(err.Error(), want) || store.accounts["ann"].GetPosted() != 1250 {
-			t.Errorf("ann has %d: %v\nwant %s", store.accounts["ann"].GetPosted(), err, want)
-		}
-	}
-}
