@@ -25,6 +25,8 @@ type notes struct {
 	outcome  *ballastv1.PreviewedOutcome
 	// before is the allowance as it was, or nil.
 	before *ballastv1.GetAllowanceResponse
+	// available is that of the operation's result, or 0.
+	available int64
 }
 
 // after returns what a preview has foreseen, or reads what a real operation has left.
@@ -89,9 +91,12 @@ func (n *notes) tell(ctx context.Context) {
 			n.tellObstacle(ctx, e.GetDebitAccount())
 		}
 	case op.GetWriteOff() != nil:
-		if a := after(ctx, n, n.outcome.GetAfter().GetAccount(), n.c.Account, subject(op)); a.GetAvailable() > 0 && !a.GetFrozen() {
+		if n.available <= 0 {
+			return
+		}
+		if a, err := n.c.Account(ctx, subject(op)); err == nil && !a.GetFrozen() {
 			n.say("%s can still spend %s, because a write-off leaves the overdraft and the grants. "+
-				"To prevent that: ballast account suspend %[1]s", activity.ShellWord(a.GetId()), n.d.format(a.GetAvailable()))
+				"To prevent that: ballast account suspend %[1]s", activity.ShellWord(a.GetId()), n.d.format(n.available))
 		}
 	case op.GetReverse() != nil:
 		if e, _ := n.c.Entry(ctx, op.GetReverse().GetSequence()); e.GetTopUp() != nil {

@@ -143,7 +143,8 @@ func showOutcome(
 		view.Unchanged = view.Unchanged || termchange.IsAbout(op) && isUntold && outcome.GetUnchanged()
 		return showApplied(ctx, a, &notes{
 			c: c, op: op, d: d, sequence: view.Sequence, outcome: outcome, now: answer.foreseen.GetLogTime(), say: a.Note,
-			before: cmp.Or(termchange.Allowance(outcome.GetBefore().GetAllowances(), op.GetSetAllowance().GetName()), flags.allowance),
+			before:    cmp.Or(termchange.Allowance(outcome.GetBefore().GetAllowances(), op.GetSetAllowance().GetName()), flags.allowance),
+			available: result.GetAvailable(),
 		}, view)
 	}
 	usesID := flags.id != "" && (!answer.preview || result.GetReplayed())

@@ -62,10 +62,9 @@ func planWriteOff(_ *pageRequest, f *form) ([]*ballastv1.Operation, error) {
 	f.Button, f.Danger = "Write off "+f.text(units), true
 	f.Facts = []fact{{Name: "Owes", Value: f.text(account.GetDebt())}}
 	f.describe = func(preview *ballastv1.PreviewResponse) {
-		outcome := preview.GetOutcomes()[0]
-		before, after := outcome.GetBefore().GetAccount(), outcome.GetAfter().GetAccount()
-		f.Changes = []change{{"Balance of " + account.GetId(), before.GetPosted(), after.GetPosted()}}
-		if after.GetAvailable() > 0 && !after.GetFrozen() {
+		after := preview.GetResults()[0]
+		f.Changes = []change{{"Balance of " + account.GetId(), account.GetPosted(), account.GetPosted() + units}}
+		if after.GetAvailable() > 0 && !account.GetFrozen() {
 			f.Effects = append(f.Effects, "The customer can still spend "+f.text(after.GetAvailable())+
 				", because a write-off leaves the overdraft and the grants. To prevent that, suspend the account.")
 		}

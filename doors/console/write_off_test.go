@@ -30,6 +30,6 @@ func TestAWriteOffSaysThatTheOverdraftStays(t *testing.T) {
 	s.do(client.NewCreateAccount("bob", "usd", client.Limits{Floor: new(int64(-5000))}), client.NewCharge("bob", 7000))
 	s.signInAs("eve")
 	const filledIn = "write-off?account=bob&reason=gone&review=yes&amount="
-	s.read(filledIn+"20", "!can still spend")
+	s.read(filledIn+"20", "!can still spend", "Balance of bob -70.00 → -50.00")
 	s.read(filledIn+"70", "can still spend 50.00 USD")
 }
