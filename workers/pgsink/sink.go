@@ -21,6 +21,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"golang.org/x/sync/errgroup"
+	"google.golang.org/grpc/codes"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/postgres"
@@ -291,8 +292,11 @@ func (s *sink) commit(ctx context.Context, d *database, b *batch) error {
 
 // explained says what to do about a feed that cannot continue.
 func explained(err error, d *database) error {
-	var status *client.StatusError
-	if !errors.As(err, &status) || status.Reason != ballastv1.Reason_REASON_OTHER_HISTORY {
+	status, refused := errors.AsType[*client.StatusError](err)
+	if refused && status.Code == codes.PermissionDenied {
+		return fmt.Errorf("the sink must be able to read all ledgers. Create a reader's token without --ledger: %w", err)
+	}
+	if !refused || status.Reason != ballastv1.Reason_REASON_OTHER_HISTORY {
 		return fmt.Errorf("the feed cannot continue after entry %d, the last entry in schema %s: %w", d.at.Sequence, d.schema, err)
 	}
 	return fmt.Errorf("%w. Keep the tables, and give them to ballast cluster finish-restore: they may have the only copy of those "+
