@@ -28,7 +28,7 @@ docs/guides/postgres-move.md has the SQL, and all steps.`
 PostgreSQL goes on serving. The way back needs ballast sink postgres, so that sink must be running on the same database.`
 
 	postgresBackHelp = `Book Ballast's changes in the table, put the ledger on standby, lift the fence, and let PostgreSQL serve.
-The command lists the grants, holds, caps and open top-ups that the table cannot take.
+The command lists the grants, holds, caps, freezes, overdrafts and open top-ups that the table cannot take.
 
 If Ballast is down or cut off, give --without-ballast. That books what the sink's tables have. When Ballast returns, run
 ballast postgres move settle.`
@@ -61,7 +61,10 @@ func postgresStep(a *cli.App, cmd *cobra.Command, step func(context.Context, *cl
 				}
 			}
 		}
-		return step(ctx, c, m)
+		if err = step(ctx, c, m); cli.RoleRefused(err) {
+			a.Note("The move needs access to all ledgers. Use the operator's certificate.")
+		}
+		return err
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if alone, _ := cmd.Flags().GetBool("without-ballast"); alone { // false if the command has no such flag
@@ -162,6 +165,9 @@ func newPostgresBackCommand(a *cli.App) *cobra.Command {
 		case errors.Is(err, pgmove.ErrPostgresServes):
 			a.Note("PostgreSQL serves already. If you went back without Ballast, run ballast postgres move settle when Ballast returns.")
 			return nil
+		case errors.Is(err, client.ErrUnavailable):
+			a.Note("To go back while Ballast is down, give --without-ballast.")
+			return err
 		case err != nil:
 			return err
 		case dryRun:

@@ -34,8 +34,17 @@ type Booked struct {
 var ErrPostgresServes = errors.New("PostgreSQL serves already")
 
 func (m *Move) feedOf(c *client.Client) source {
-	return func(ctx context.Context, take func(*ballastv1.Entry) error) (client.Position, error) {
-		return m.readFeed(ctx, c, client.From(*m.position), take)
+	return source{
+		read: func(ctx context.Context, take func(*ballastv1.Entry) error) (client.Position, error) {
+			return m.readFeed(ctx, c, client.From(*m.position), take)
+		},
+		entry: func(ctx context.Context, sequence uint64) (*ballastv1.Entry, error) {
+			e, err := c.Entry(ctx, sequence)
+			if errors.Is(err, client.ErrExpired) || errors.Is(err, client.ErrUnknownEntry) {
+				return nil, nil
+			}
+			return e, err
+		},
 	}
 }
 
@@ -109,7 +118,7 @@ func (m *Move) Settle(ctx context.Context, c *client.Client, force bool) (b Book
 			"this database, and a failover or a failure has undone a switch, add --force. That stops the ledger", m.ledger)
 	}
 	// A cluster that has another history refuses this read, before we stop its ledger.
-	if _, err := m.feedOf(c)(ctx, func(*ballastv1.Entry) error { return nil }); err != nil {
+	if _, err := m.feedOf(c).read(ctx, func(*ballastv1.Entry) error { return nil }); err != nil {
 		return b, err
 	}
 	if err := m.putOnStandby(ctx, c); err != nil {

@@ -56,6 +56,7 @@ type copier struct {
 
 	mu       sync.Mutex
 	problems []string
+	refunds  []refunded
 	Copied
 }
 
@@ -70,6 +71,8 @@ type wallet struct {
 type snapshot struct {
 	changes []change
 	keys    []key
+	// uncapped has the caps that the ledger has and the view lacks.
+	uncapped []keyCap
 }
 
 // Copy makes the ledger equal to one snapshot of the views. PostgreSQL goes on serving.
@@ -193,7 +196,7 @@ func (k *copier) read(ctx context.Context) (s snapshot, err error) {
 		s.changes, err = k.readChanges(ctx)
 	}
 	if err == nil {
-		s.keys, err = k.readKeys(ctx)
+		s.keys, s.uncapped, err = k.readKeys(ctx)
 	}
 	return s, err
 }
@@ -265,7 +268,7 @@ func (k *copier) differing() (accounts []string) {
 
 // send brings a snapshot to the ledger. It has succeeded only when the feed shows equal balances.
 func (k *copier) send(ctx context.Context, s snapshot) error {
-	const rounds = 3 // a renewal or an expiry may change an account during a round
+	const rounds = 4 // a refund, a renewal or an expiry may change an account during a round
 	for round, accounts := 0, k.differing(); round == 0 || len(accounts) > 0; round, accounts = round+1, k.differing() {
 		if round == rounds {
 			return fmt.Errorf("account %q keeps changing in the ledger. Run the command again", accounts[0])
@@ -273,7 +276,8 @@ func (k *copier) send(ctx context.Context, s snapshot) error {
 		k.Changed += len(accounts)
 		err := inCalls(ctx, accounts, k.sendBalances)
 		if err == nil && round == 0 {
-			err = errors.Join(inCalls(ctx, s.changes, k.sendChanges), k.sendKeys(ctx, s.keys))
+			err = errors.Join(inCalls(ctx, s.changes, k.sendChanges), k.sendRefunds(ctx), k.removeCaps(ctx, s.uncapped),
+				k.sendKeys(ctx, s.keys))
 		}
 		if err == nil {
 			err = k.refusals()
@@ -346,6 +350,14 @@ func (k *copier) refuse(format string, args ...any) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.problems = append(k.problems, fmt.Sprintf(format, args...))
+}
+
+func (k *copier) warn(format string, args ...any) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if len(k.Warnings) < maxListed {
+		k.Warnings = append(k.Warnings, fmt.Sprintf(format, args...))
+	}
 }
 
 func (k *copier) refusals() error {

@@ -1,9 +1,9 @@
 package pgmove
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -25,6 +25,7 @@ const rowsAtOnce = 20_000
 // incoming collects the rows of one transaction.
 type incoming struct {
 	*Move
+	source
 	rows [][]any
 	// through is the newest entry that the rows include.
 	through uint64
@@ -35,7 +36,7 @@ type incoming struct {
 }
 
 // add takes the next entry.
-func (in *incoming) add(ctx context.Context, e *ballastv1.Entry) error {
+func (in *incoming) add(ctx context.Context, e *ballastv1.Entry) (err error) {
 	if e.GetSequence() <= in.through {
 		return nil
 	}
@@ -44,32 +45,30 @@ func (in *incoming) add(ctx context.Context, e *ballastv1.Entry) error {
 	}
 	switch {
 	case standby.IsAutomatic(e): // it may stand between the two entries of a refund
-		in.addRows(e)
+		err = in.addRows(ctx, e)
 	case e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_REVERSAL && e.GetOperationId() == in.last.GetOperationId():
 		in.last.Amount += e.GetAmount() // the refund of such a charge has two entries too
 	default:
-		in.addRows(in.last)
+		err = in.addRows(ctx, in.last)
 		in.last = e
 	}
-	if len(in.rows) < rowsAtOnce {
-		return nil
+	if err != nil || len(in.rows) < rowsAtOnce {
+		return err
 	}
 	return in.flush(ctx)
 }
 
-// addRows adds a row for each wallet of an operation, under the id with which a program would
-// repeat the operation in PostgreSQL. It adds none for nil.
-func (in *incoming) addRows(e *ballastv1.Entry) {
+// addRows adds a row for each wallet of an operation. It adds none for nil.
+func (in *incoming) addRows(ctx context.Context, e *ballastv1.Entry) error {
 	moved, at := reconcile.Moved(e)+e.GetExcess(), time.Unix(0, e.GetLogTime())
 	opens := e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_ACCOUNT_CREATED && e.GetParent() == ""
 	if standby.IsCopy(e) || moved == 0 && !opens {
-		return
+		return nil
 	}
-	id, automatic := e.GetOperationId(), standby.IsAutomatic(e)
-	if automatic || opens {
-		id = fmt.Sprint("ballast-entry-", e.GetSequence())
-	} else if hold := activity.HoldOf(e); hold != "" && (activity.BeginsCharge(e) || !e.GetHold().GetInParts()) {
-		id = hold
+	id, automatic := idOf(e), standby.IsAutomatic(e)
+	undoes, err := in.undoneBy(ctx, e)
+	if err != nil {
+		return err
 	}
 	if in.serving == Postgres && isRefusable(e) {
 		in.refusable = append(in.refusable, int64(e.GetSequence()))
@@ -84,10 +83,46 @@ func (in *incoming) addRows(e *ballastv1.Entry) {
 		}
 		units := []int64{-moved, moved}[i]
 		in.rows = append(in.rows, []any{
-			int64(e.GetSequence()), id, account, amount.Format(units, e.GetScale()), kindOf(e, units), spender, e.GetReference(), at, automatic,
+			int64(e.GetSequence()), id, account, amount.Format(units, e.GetScale()), kindOf(e, units), spender, e.GetReference(), at,
+			automatic, undoes,
 		})
 		id += "/to" // the second side of a transfer
 	}
+	return nil
+}
+
+// idOf returns the id with which a program would repeat an entry's operation in PostgreSQL.
+func idOf(e *ballastv1.Entry) string {
+	if standby.IsAutomatic(e) || e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_ACCOUNT_CREATED {
+		return fmt.Sprint("ballast-entry-", e.GetSequence())
+	}
+	if hold := activity.HoldOf(e); hold != "" && (activity.BeginsCharge(e) || !e.GetHold().GetInParts()) {
+		return hold
+	}
+	return e.GetOperationId()
+}
+
+// undoneBy returns the id of the payment or charge that an entry takes back. For a won dispute it
+// is the payment too. It returns nil if there is none, or if its entry has expired.
+func (in *incoming) undoneBy(ctx context.Context, e *ballastv1.Entry) (*string, error) {
+	sequence := cmp.Or(e.GetChargeback().GetPaymentSequence(), e.GetReversedSequence())
+	if sequence == 0 {
+		return nil, nil
+	}
+	undone, err := in.entry(ctx, sequence)
+	if err != nil || undone == nil {
+		return nil, err
+	}
+	if undone.GetOverrun() { // it may be the second entry of a charge above its hold
+		first, err := in.entry(ctx, sequence-1)
+		if err != nil {
+			return nil, err
+		}
+		if first.GetExcess() > 0 {
+			undone = first
+		}
+	}
+	return new(idOf(undone)), nil
 }
 
 // isRefusable reports whether a caller has asked for money in return for something that it may
@@ -112,14 +147,19 @@ func kindOf(e *ballastv1.Entry, units int64) string {
 }
 
 func (in *incoming) flush(ctx context.Context) error {
-	columns := []string{"entry", "id", "account", "amount", "kind", "spender", "reference", "at", "automatic"}
+	columns := []string{"entry", "id", "account", "amount", "kind", "spender", "reference", "at", "automatic", "undoes"}
 	_, err := in.conn.CopyFrom(ctx, pgx.Identifier{"ballast_move", "incoming"}, columns, pgx.CopyFromRows(in.rows))
 	in.rows = in.rows[:0]
 	return err
 }
 
-// source passes on the ledger's entries after the move's position, and returns how far they reach.
-type source func(ctx context.Context, take func(*ballastv1.Entry) error) (client.Position, error)
+// source is the feed, or the sink's tables.
+type source struct {
+	// read passes on the entries after the move's position, and returns how far they reach.
+	read func(ctx context.Context, take func(*ballastv1.Entry) error) (client.Position, error)
+	// entry returns one entry, or nil if the source lacks it.
+	entry func(ctx context.Context, sequence uint64) (*ballastv1.Entry, error)
+}
 
 // book books the entries of a source in one transaction, which it leaves open with the fences
 // lifted.
@@ -127,10 +167,12 @@ func (m *Move) book(ctx context.Context, from source, b *Booked) error {
 	if err := m.begin(ctx, "READ COMMITTED"); err != nil {
 		return err
 	}
-	in := &incoming{Move: m, through: m.position.Sequence}
-	reached, err := from(ctx, func(e *ballastv1.Entry) error { return in.add(ctx, e) })
+	in := &incoming{Move: m, source: from, through: m.position.Sequence}
+	reached, err := from.read(ctx, func(e *ballastv1.Entry) error { return in.add(ctx, e) })
 	if err == nil {
-		in.addRows(in.last)
+		err = in.addRows(ctx, in.last)
+	}
+	if err == nil {
 		err = in.flush(ctx)
 	}
 	if err == nil {
@@ -176,32 +218,5 @@ func (m *Move) setAside(ctx context.Context, refusable []int64, b *Booked) error
 	var repeats int
 	err := m.conn.QueryRow(ctx, sql, m.serving == Postgres, m.leftAt, refusable).Scan(&repeats)
 	b.Repeats += repeats
-	return err
-}
-
-// runBook calls the user's function, and checks that each balance has changed by its rows.
-func (m *Move) runBook(ctx context.Context, b *Booked) error {
-	var accounts, expected, wrong []string
-	var count int
-	err := m.conn.QueryRow(ctx, `SELECT array_agg(i.account), array_agg((coalesce(w.balance::numeric, 0) + i.amount)::text),
-			coalesce(sum(i.changes), 0)::bigint
-		FROM (SELECT account, sum(amount) AS amount, count(*) FILTER (WHERE amount <> 0) AS changes FROM ballast_move.incoming GROUP BY 1) i
-		LEFT JOIN ballast_move.balances w ON w.account::text = i.account`).Scan(&accounts, &expected, &count)
-	if err != nil {
-		return err
-	}
-	if err := m.exec(ctx, "SELECT ballast_move.book(); TRUNCATE ballast_move.incoming"); err != nil {
-		return fmt.Errorf("ballast_move.book has failed, so its changes were rolled back. Correct the function or the table, "+
-			"and run the command again: %w", err)
-	}
-	err = m.conn.QueryRow(ctx, `SELECT array_agg(format('%L has %s, expected %s', i.account, coalesce(w.balance::text, 'no row'), i.balance))
-			FILTER (WHERE w.balance::numeric IS DISTINCT FROM i.balance::numeric)
-		FROM unnest($1::text[], $2::text[]) i (account, balance) LEFT JOIN ballast_move.balances w ON w.account::text = i.account`,
-		accounts, expected).Scan(&wrong)
-	if err == nil && len(wrong) > 0 {
-		return fmt.Errorf("ballast_move.book has left wrong balances, so its changes were rolled back. Correct the function, "+
-			"and run the command again:\n  %s", strings.Join(wrong[:min(len(wrong), maxListed)], "\n  "))
-	}
-	b.Changes += count
 	return err
 }

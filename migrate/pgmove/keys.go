@@ -32,13 +32,16 @@ func (k *copier) noteKey(a *ballastv1.Account) {
 	}
 }
 
-// readKeys returns the keys and the caps that the ledger lacks, or has with other numbers.
-func (k *copier) readKeys(ctx context.Context) (keys []key, _ error) {
+// readKeys returns the keys and the caps that the ledger lacks, or has with other numbers. It also
+// returns the caps that only the ledger has, of accounts that the view lists.
+func (k *copier) readKeys(ctx context.Context) (keys []key, uncapped []keyCap, _ error) {
 	var exists bool
 	if err := k.conn.QueryRow(ctx, "SELECT to_regclass('ballast_move.keys') IS NOT NULL").Scan(&exists); err != nil || !exists {
-		return nil, err
+		return nil, nil, err
 	}
+	listed := map[keyCap]bool{}
 	add := func(v key) {
+		listed[v.keyCap] = true
 		if ours, known := k.keys[v.keyCap]; !known || ours != v {
 			k.keys[v.keyCap] = v
 			keys = append(keys, v)
@@ -48,6 +51,7 @@ func (k *copier) readKeys(ctx context.Context) (keys []key, _ error) {
 	const query = "account::text, parent::text, period::text, cap::text, coalesce(used, 0)::text FROM ballast_move.keys"
 	err := k.eachRow(ctx, "keys", query, func(cells [][]byte) error {
 		k.Keys++
+		listed[keyCap{account: string(cells[0])}] = true
 		if own := (keyCap{account: string(cells[0])}); cells[1] != nil {
 			if ours, known := k.keys[own]; known && ours.parent != string(cells[1]) {
 				return errors.New("the key has another parent in the ledger, and a parent never changes. Give the key another name")
@@ -65,7 +69,38 @@ func (k *copier) readKeys(ctx context.Context) (keys []key, _ error) {
 		add(key{keyCap: keyCap{string(cells[0]), string(cells[2])}, limit: limit, used: used})
 		return errors.Join(limitErr, usedErr)
 	})
-	return keys, err
+	for name := range k.keys {
+		if listed[keyCap{account: name.account}] && !listed[name] {
+			uncapped = append(uncapped, name)
+			delete(k.keys, name)
+		}
+	}
+	return keys, uncapped, err
+}
+
+// removeCaps sets each account's other caps again, which keep their counts.
+func (k *copier) removeCaps(ctx context.Context, caps []keyCap) error {
+	for _, name := range caps {
+		a, err := k.client.Account(ctx, name.account)
+		if err != nil {
+			return err
+		}
+		op := client.NewSetVelocity(name.account, nil, client.WithReplace(), client.WithIfVersion(a.GetVersion()))
+		kept := op.GetSetVelocity()
+		for _, use := range a.GetCaps() {
+			kept.Caps = append(kept.Caps, use.GetCap())
+		}
+		for _, use := range a.GetCalendarCaps() {
+			if use.GetCap().GetPeriod() != name.period {
+				kept.CalendarCaps = append(kept.CalendarCaps, use.GetCap())
+			}
+		}
+		if err := k.submit(ctx, []*ballastv1.Operation{op}, ballastv1.ResultCode_RESULT_CODE_ACCOUNT_CLOSED); err != nil {
+			return err
+		}
+		k.warn("account %q has lost its cap for the period %s, because ballast_move.keys lacks that cap", name.account, name.period)
+	}
+	return nil
 }
 
 // sendKeys keeps the order of the rows, so that a parent may be a key of an earlier row.

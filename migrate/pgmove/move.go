@@ -72,7 +72,8 @@ func Open(ctx context.Context, connect string, timeout time.Duration) (_ *Move, 
 		return nil, err
 	}
 	if err := m.readState(opening); err != nil {
-		return nil, fmt.Errorf("cannot read ballast_move.state, which needs exactly one row. Run the SQL of %s first: %w", guide, err)
+		return nil, fmt.Errorf("cannot read ballast_move.state, which needs exactly one row. Run the SQL of %s first. "+
+			"If you have finished the move, there is no way back: %w", guide, err)
 	}
 	return m, m.findFences(opening)
 }

@@ -25,7 +25,8 @@ type change struct {
 type payment struct {
 	account string
 	// paid leaves out what PostgreSQL has refunded.
-	paid int64
+	paid       int64
+	isRefunded bool
 }
 
 // readChanges returns the payments and the recent ids that the ledger does not have yet.
@@ -38,12 +39,13 @@ func (k *copier) readChanges(ctx context.Context) (changes []change, _ error) {
 	}
 	k.Payments, k.IDs = 0, 0
 	const query = `id::text, (amount < 0)::text, account::text,
-		CASE WHEN payment AND amount > 0 THEN greatest(amount - abs(coalesce(refunded, 0)), 0)::text END
-		FROM ballast_move.changes WHERE id IS NOT NULL AND (payment OR recent)`
+		CASE WHEN (payment OR refunded <> 0) AND amount > 0 THEN greatest(amount - abs(coalesce(refunded, 0)), 0)::text END,
+		(refunded <> 0)::text
+		FROM ballast_move.changes WHERE id IS NOT NULL AND (payment OR recent OR refunded <> 0 AND amount > 0)`
 	err := k.eachRow(ctx, "changes", query, func(cells [][]byte) (err error) {
 		c := change{id: string(cells[0])}
 		if w := k.wallets[string(cells[2])]; cells[3] != nil && w != nil && w.readIn == k.pass {
-			c.account = string(cells[2])
+			c.account, c.isRefunded = string(cells[2]), string(cells[4]) == "true"
 			c.paid, err = k.parse("amount", cells[3])
 		}
 		if add(c); c.paid > 0 {
@@ -85,21 +87,27 @@ func (k *copier) sendChanges(ctx context.Context, changes []change) error {
 	return nil
 }
 
-// compareWithEntry warns if a payment's id belongs to something else in the ledger. Usually it is
-// the same payment, from before a way back. No balance depends on the answer.
+// compareWithEntry looks at the entry that has a payment's id. Usually it is the same payment, from
+// before a way back or a refund.
 func (k *copier) compareWithEntry(ctx context.Context, c change, sequence uint64) error {
 	e, err := k.client.Entry(ctx, sequence)
 	switch {
-	case errors.Is(err, client.ErrExpired), err == nil && e.GetCreditAccount() == c.account && max(e.GetAmount(), e.GetAsked()) == c.paid:
+	case errors.Is(err, client.ErrExpired): // so it cannot be charged back
 		return nil
 	case err != nil:
 		return err
 	}
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	if len(k.Warnings) < maxListed {
-		k.Warnings = append(k.Warnings, fmt.Sprintf("payment %q is entry %d of the ledger, which has another account or amount, or lacks "+
-			"a refund. Give each chargeback or refund of that payment its amount", c.id, sequence))
+	kind, paid := opinfo.OfEntry(e.GetKind()), max(e.GetAmount(), e.GetAsked())
+	isPayment := e.GetCreditAccount() == c.account && kind.Payment && kind.Reversible
+	switch {
+	case e.GetCreditAccount() == c.account && paid == c.paid:
+	case isPayment && paid > c.paid && c.isRefunded:
+		k.mu.Lock()
+		defer k.mu.Unlock()
+		k.refunds = append(k.refunds, refunded{c, e})
+	case c.paid > 0 || kind.Payment:
+		k.warn("payment %q is entry %d of the ledger, which has another account or amount. "+
+			"Give each chargeback or refund of that payment its amount", c.id, sequence)
 	}
 	return nil
 }

@@ -2,6 +2,7 @@ package pgmove
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -14,11 +15,13 @@ import (
 
 // This file has what a way back reads from the tables of ballast sink postgres.
 
-// sinkEntries selects what incoming.add needs, with amounts in minor units.
+// sinkEntries selects what incoming.add needs, with amounts in minor units. A chargeback's
+// payment takes the place of the reversed entry.
 const sinkEntries = `SELECT sequence, kind, log_time_ns, operation_id, reference, coalesce(caller, ''), coalesce(debit_account, ''),
 	coalesce(credit_account, ''), scale, (amount * 10::numeric ^ scale)::bigint, (uncharged * 10::numeric ^ scale)::bigint, spenders,
 	coalesce((details->>'excess')::bigint, 0), coalesce((details->>'overrun')::boolean, false), (details->>'opening_balance')::boolean,
 	(details->>'write_off')::boolean, coalesce(details->>'parent', ''), details->>'charged_hold', hold_id,
+	coalesce((details#>>'{chargeback,payment_sequence}')::bigint, reversed_sequence, 0),
 	coalesce((SELECT in_parts FROM %[1]s.holds h WHERE e.kind = 'hold_captured' AND e.uncharged IS NULL
 		AND h.account = e.debit_account AND h.id = e.hold_id AND h.created_sequence < e.sequence
 		ORDER BY h.created_sequence DESC LIMIT 1), false)
@@ -27,7 +30,7 @@ const sinkEntries = `SELECT sequence, kind, log_time_ns, operation_id, reference
 
 // sinkTables returns the source of the entries that the tables have now.
 func (m *Move) sinkTables(b *Booked) source {
-	return func(ctx context.Context, take func(*ballastv1.Entry) error) (client.Position, error) {
+	read := func(ctx context.Context, take func(*ballastv1.Entry) error) (client.Position, error) {
 		var newest, link, logTime int64
 		err := m.conn.QueryRow(ctx, m.inSink("SELECT sequence, link, log_time_ns FROM %s.position")).Scan(&newest, &link, &logTime)
 		if err != nil {
@@ -49,6 +52,16 @@ func (m *Move) sinkTables(b *Booked) source {
 		}
 		return client.Position{Sequence: uint64(newest), Link: uint64(link)}, nil
 	}
+	return source{read: read, entry: m.entryInSink}
+}
+
+func (m *Move) entryInSink(ctx context.Context, sequence uint64) (*ballastv1.Entry, error) {
+	rows, _ := m.conn.Query(ctx, m.inSink(sinkEntries), m.ledger, int64(sequence)-1, int64(sequence)) // rows has the error
+	e, err := pgx.CollectOneRow(rows, scanEntry)
+	if errors.Is(err, pgx.ErrNoRows) {
+		return nil, nil
+	}
+	return e, err
 }
 
 func scanEntry(row pgx.CollectableRow) (*ballastv1.Entry, error) {
@@ -57,7 +70,8 @@ func scanEntry(row pgx.CollectableRow) (*ballastv1.Entry, error) {
 	var inParts bool
 	e := &ballastv1.Entry{}
 	err := row.Scan(&e.Sequence, &kind, &e.LogTime, &e.OperationId, &e.Reference, &e.Caller, &e.DebitAccount, &e.CreditAccount, &e.Scale,
-		&e.Amount, &e.Uncharged, &e.Spenders, &e.Excess, &e.Overrun, &e.OpeningBalance, &e.WriteOff, &e.Parent, &e.ChargedHold, &hold, &inParts)
+		&e.Amount, &e.Uncharged, &e.Spenders, &e.Excess, &e.Overrun, &e.OpeningBalance, &e.WriteOff, &e.Parent, &e.ChargedHold, &hold,
+		&e.ReversedSequence, &inParts)
 	e.Kind = ballastv1.EntryKind(ballastv1.EntryKind_value["ENTRY_KIND_"+strings.ToUpper(kind)])
 	if hold != nil {
 		e.Hold = &ballastv1.HoldChange{Id: *hold, InParts: inParts}
@@ -76,12 +90,14 @@ type Left struct {
 
 // leftInSink selects the terms that a balance cannot express. Rolling caps are only in the newest
 // entry that has set their list.
-const leftInSink = `SELECT what, account, t.id, t.amount::text, note FROM (
+const leftInSink = `SELECT what, account, t.id, coalesce(t.amount::text, ''), note FROM (
 	SELECT 'open top-up', account, id::text, amount, 'the card may have been charged' FROM %[1]s.top_ups WHERE state = 'open'
 	UNION ALL SELECT 'hold', account, id, remaining, 'not set aside in the table' FROM %[1]s.holds WHERE state = 'open'
 	UNION ALL SELECT 'grant', account, id, remaining + held + coalesce(waiting, 0),
 		CASE WHEN waiting > 0 THEN 'has not started, so it is not in the table' ELSE 'plain balance in the table' END
 		FROM %[1]s.grants WHERE remaining + held + coalesce(waiting, 0) > 0
+	UNION ALL SELECT 'freeze', id, '', NULL, 'not enforced by the table' FROM %[1]s.accounts WHERE (frozen OR suspended) AND NOT system
+	UNION ALL SELECT 'overdraft', id, '', -floor, '' FROM %[1]s.accounts WHERE floor < 0 AND NOT system
 	UNION ALL SELECT 'allowance', account, name, amount, 'every ' || every FROM %[1]s.allowances WHERE NOT off
 	UNION ALL SELECT 'cap', account, period, amount, '' FROM %[1]s.calendar_caps
 	UNION ALL SELECT 'cap', account, period, amount, 'for the codes ' || array_to_string(codes, ',') FROM %[1]s.code_caps

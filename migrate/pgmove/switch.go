@@ -9,6 +9,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/postgres"
 	"github.com/ballastdb/ballast/internal/wait"
 )
 
@@ -33,7 +34,8 @@ func (m *Move) Switch(ctx context.Context, c *client.Client, maxStop time.Durati
 		return s, err
 	}
 	// The second copy is short, so few balances change before the stop.
-	for _, step := range []func(context.Context) error{k.checkBook, k.copyWhileServing, k.awaitSink, r.check, k.copyWhileServing} {
+	steps := []func(context.Context) error{k.checkBook, k.copyWhileServing, k.awaitSink, k.checkMarks, r.check, k.copyWhileServing}
+	for _, step := range steps {
 		if err := step(ctx); err != nil {
 			return s, err
 		}
@@ -107,6 +109,8 @@ func (k *copier) awaitSink(ctx context.Context) error {
 		var found *string
 		err := k.conn.QueryRow(ctx, query, int64(result.GetSequence())).Scan(&position, &found)
 		switch {
+		case postgres.Code(err) == undefinedTable:
+			err = errors.New("they do not exist. Start the sink with --create-if-missing")
 		case err != nil:
 		case found != nil && *found == id:
 			return nil
@@ -126,6 +130,8 @@ func (k *copier) awaitSink(ctx context.Context) error {
 		}
 	}
 }
+
+const undefinedTable = "42P01"
 
 // sinkPatience is how many timeouts the sink's position may stand still. A sink that is catching up
 // commits only every few seconds.

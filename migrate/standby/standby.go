@@ -9,7 +9,8 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-var asCopy = client.WithReference(limits.StandbyReference)
+// AsCopy marks an operation as a copy from another system.
+var AsCopy = client.WithReference(limits.StandbyReference)
 
 // IsCopy reports whether an entry copies from another system.
 func IsCopy(e *ballastv1.Entry) bool { return e.GetReference() == limits.StandbyReference }
@@ -47,23 +48,23 @@ func (b Balance) RaisesDebtLimit() bool { return b.debt() > b.Ours.GetDebtLimit(
 func (b Balance) Operations(limitAfter client.OpOption) []*ballastv1.Operation {
 	var ops []*ballastv1.Operation
 	if b.Ours == nil {
-		ops = append(ops, client.NewCreateAccount(b.Account, b.Ledger, client.Limits{}, asCopy))
+		ops = append(ops, client.NewCreateAccount(b.Account, b.Ledger, client.Limits{}, AsCopy))
 	}
 	if b.RaisesDebtLimit() {
-		ops = append(ops, client.NewSetLimits(b.Account, client.Limits{}, client.WithDebtLimit(b.debt()), asCopy))
+		ops = append(ops, client.NewSetLimits(b.Account, client.Limits{}, client.WithDebtLimit(b.debt()), AsCopy))
 	}
 	switch missing := b.Units - b.Ours.GetPosted(); {
 	case missing > 0:
-		credit := client.NewCredit(b.Account, missing, asCopy)
+		credit := client.NewCredit(b.Account, missing, AsCopy)
 		credit.GetCredit().OpeningBalance = true
 		ops = append(ops, credit)
 	case missing < 0:
-		debit := client.NewDebit(b.Account, -missing, asCopy)
+		debit := client.NewDebit(b.Account, -missing, AsCopy)
 		debit.GetDebit().OpeningBalance, debit.GetDebit().Overrun = true, b.debt() > 0
 		ops = append(ops, debit)
 	}
 	if limitAfter != nil {
-		ops = append(ops, client.NewSetLimits(b.Account, client.Limits{}, limitAfter, asCopy))
+		ops = append(ops, client.NewSetLimits(b.Account, client.Limits{}, limitAfter, AsCopy))
 	}
 	if len(ops) == 0 {
 		return nil

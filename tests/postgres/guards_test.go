@@ -41,7 +41,7 @@ func TestCopyAndSwitch(t *testing.T) {
 			"ALTER TABLE wallets DISABLE ROW LEVEL SECURITY", "row-level",
 		},
 		{"ALTER FUNCTION ballast_move.book RENAME TO other", "ALTER FUNCTION ballast_move.other RENAME TO book", "no way back"},
-		{"UPDATE ballast_move.state SET sink = 'none'", "UPDATE ballast_move.state SET sink = 'ballast'", "the sink's tables"},
+		{"UPDATE ballast_move.state SET sink = 'none'", "UPDATE ballast_move.state SET sink = 'ballast'", "--create-if-missing"},
 		{"UPDATE api_keys SET wallet = 2", "UPDATE api_keys SET wallet = 1", "another parent"},
 		{"INSERT INTO api_keys VALUES (3, 99)", "DELETE FROM api_keys WHERE id = 3", `"key-3": unknown account`},
 	} {
@@ -70,6 +70,7 @@ func TestCopyAndSwitch(t *testing.T) {
 	s.run("ballast balance 2 3", 0, "-10.01", "37.00")
 
 	s.do(s.sql[finishSQL])
+	s.run(backCommand, 1, "there is no way back")
 	if _, err := pgtest.Session(t, s.as("app")).Exec(t.Context(), "SELECT apply('late', 1, 5, 'payment')"); postgres.Code(err) != "BA001" {
 		t.Errorf("after the move, a forgotten program gets %v", err)
 	}
@@ -89,10 +90,9 @@ func TestGoingBackAndSettling(t *testing.T) {
 	s.sink.Kill()
 	s.run("set -e; ballast credit 2 3.00 --id lacking; ballast credit 2 4.00 --id repeated; ballast credit 2 5.00 --id clash", 0)
 
-	book := s.sql[moveSQL][strings.Index(s.sql[moveSQL], "FUNCTION ballast_move.book"):strings.LastIndex(s.sql[moveSQL], "BEGIN;")]
-	s.do("CREATE OR REPLACE " + strings.Replace(book, "sum(amount) * 100", "sum(amount)", 1))
-	s.run(leaveCommand, 1, "wrong balances", "'1' has 30.08", "expected 37.5")
-	s.do("CREATE OR REPLACE " + book)
+	s.do(strings.Replace(s.book(), "sum(amount) * 100", "sum(amount)", 1))
+	s.run(leaveCommand, 1, "wrong balances", "'1' has 30.08, expected 37.5")
+	s.do(s.book())
 	s.run(backCommand+" --dry-run", 0, "Nothing was changed", "10 changes")
 	s.run(backCommand+" --without-ballast", 2, "--callers-stopped")
 	s.wantSQL("SELECT count(*) FROM changes", "5")

@@ -50,24 +50,6 @@ func TestSettlingListsDebitsThatTheTableMayHaveRefused(t *testing.T) {
 	s.run(settleCommand, 0, "Booked 0 changes")
 }
 
-func TestWhatPostgresHasRefundedIsNotTakenAgain(t *testing.T) {
-	t.Parallel()
-	s := newShop(t, 4, oneMember)
-	s.prepare()
-	s.do("UPDATE changes SET refunded_cents = 2000 WHERE id = 'old-1'", "UPDATE changes SET refunded_cents = cents WHERE id = 'old-2'")
-	s.step(copyCommand, "3 past payments")
-	s.do("UPDATE changes SET refunded_cents = 2000 WHERE id = 'old-3'", "UPDATE changes SET refunded_cents = cents WHERE id = 'old-4'")
-	if out := s.run(switchCommand, 0, `payment "old-3"`, `payment "old-4"`); strings.Count(out, `"old-`) != 2 {
-		t.Errorf("want warnings only about the refunds after the copy:\n%s", out)
-	}
-	s.run("ballast chargeback old-1", 0)
-	s.run("ballast chargeback old-2", 1)
-	s.run("ballast credit 1 50.00 --id old-1", 1)
-	s.run("ballast credit 2 50.00 --id old-2", 1)
-	s.step(backCommand, "PostgreSQL serves")
-	s.wantSQL(balancesSQL, "0 3000 3000 3000")
-}
-
 func TestAFailoverKeepsTheSwitch(t *testing.T) {
 	t.Parallel()
 	s := newShop(t, 2, oneMember)

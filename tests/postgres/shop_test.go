@@ -29,6 +29,7 @@ const (
 	tablesSQL = iota
 	moveSQL
 	keysSQL
+	bookKeysSQL
 	finishSQL
 	decideSQL
 )
@@ -146,6 +147,12 @@ func (s *shop) prepare() {
 	s.run(s.printed("ballast ledger create"), 0)
 	s.run(s.printed("ballast ledger standby"), 0)
 	s.startSink()
+}
+
+// book returns the statement that puts the guide's function book in place.
+func (s *shop) book() string {
+	sql := s.sql[moveSQL]
+	return "CREATE OR REPLACE " + sql[strings.Index(sql, "FUNCTION ballast_move.book"):strings.LastIndex(sql, "BEGIN;")]
 }
 
 func (s *shop) startSink() {

@@ -98,6 +98,7 @@ func TestAMoveUnderLoad(t *testing.T) {
 	for _, m := range s.cluster.Members {
 		testcheck.Must(t, m.Kill())
 	}
+	s.run(backCommand+" --timeout 1s", 3, "give --without-ballast")
 	s.step(leaveCommand, "PostgreSQL serves")
 	p.more()
 

@@ -1,0 +1,86 @@
+package pgmove
+
+import (
+	"context"
+	"fmt"
+	"strings"
+)
+
+// This file calls the user's function book, and checks what that function has done.
+
+// bookCheck is one duty of the function. before selects two arrays, of names and of numbers, while
+// the function has not run. after gets those arrays, and selects an array of faults.
+type bookCheck struct{ fault, before, after string }
+
+var (
+	balancesCheck = bookCheck{
+		fault: "has left wrong balances",
+		before: `SELECT array_agg(i.account), array_agg((coalesce(w.balance::numeric, 0) + i.amount)::text)
+			FROM (SELECT account, sum(amount) AS amount FROM ballast_move.incoming GROUP BY 1) i
+			LEFT JOIN ballast_move.balances w ON w.account::text = i.account`,
+		after: `SELECT array_agg(format('%L has %s, expected %s', i.account, coalesce(trim_scale(w.balance::numeric)::text, 'no row'),
+				trim_scale(i.balance::numeric)))
+			FROM unnest($1::text[], $2::text[]) i (account, balance) LEFT JOIN ballast_move.balances w ON w.account::text = i.account
+			WHERE w.balance::numeric IS DISTINCT FROM i.balance::numeric`,
+	}
+	// One id for each entry is enough to stop a repeat. A column of the type uuid drops capitals.
+	idsCheck = bookCheck{
+		fault: "has not stored these ids in ballast_move.changes, and a repeat would take effect again",
+		before: `SELECT array_agg(id), array_agg(amount::text) FROM (SELECT DISTINCT ON (entry) id, amount FROM ballast_move.incoming
+			WHERE amount <> 0 AND NOT automatic ORDER BY entry, length(id)) i`,
+		after: `SELECT array_agg(format('%L of %s', i.id, i.amount)) FROM unnest($1::text[], $2::text[]) i (id, amount)
+			WHERE NOT EXISTS (SELECT FROM ballast_move.changes c WHERE lower(c.id::text) = lower(i.id))`,
+	}
+	// The table may count refunds or periods in its own way, so any rise is enough.
+	keysCheck = bookCheck{
+		fault: "has not raised the column used of ballast_move.keys, and these accounts could spend that money again",
+		before: `SELECT array_agg(account), array_agg(used::text) FROM (
+			SELECT account::text, sum(coalesce(used, 0)) AS used FROM ballast_move.keys GROUP BY 1
+		) total WHERE account IN (
+			SELECT k.account::text FROM ballast_move.keys k JOIN ballast_move.incoming i
+				ON k.account::text = CASE WHEN k.parent IS NULL THEN i.account ELSE i.spender END
+			WHERE k.cap IS NOT NULL AND (i.kind = 'charge' OR i.kind = 'reversal' AND i.amount > 0)
+				AND CASE k.period::text WHEN 'total' THEN true ELSE i.at >= date_trunc(k.period::text, now(), 'UTC') END
+			GROUP BY k.account HAVING sum(i.amount) < 0)`,
+		after: `SELECT array_agg(quote_literal(account)) FROM unnest($1::text[], $2::text[]) i (account, used)
+			JOIN (SELECT account::text, sum(coalesce(used, 0)) AS used FROM ballast_move.keys GROUP BY 1) k USING (account)
+			WHERE k.used <= i.used::numeric`,
+	}
+)
+
+// runBook books the rows of ballast_move.incoming, and empties that table.
+func (m *Move) runBook(ctx context.Context, b *Booked) error {
+	var count int
+	var hasKeys bool
+	err := m.conn.QueryRow(ctx, `SELECT count(*), to_regclass('ballast_move.keys') IS NOT NULL
+		FROM ballast_move.incoming WHERE amount <> 0`).Scan(&count, &hasKeys)
+	if err != nil {
+		return err
+	}
+	checks := []bookCheck{balancesCheck, idsCheck}
+	if hasKeys {
+		checks = append(checks, keysCheck)
+	}
+	names, numbers := make([][]string, len(checks)), make([][]string, len(checks))
+	for i, c := range checks {
+		if err := m.conn.QueryRow(ctx, c.before).Scan(&names[i], &numbers[i]); err != nil {
+			return err
+		}
+	}
+	if err := m.exec(ctx, "SELECT ballast_move.book(); TRUNCATE ballast_move.incoming"); err != nil {
+		return fmt.Errorf("ballast_move.book has failed, so its changes were rolled back. Correct the function or the table, "+
+			"and run the command again: %w", err)
+	}
+	for i, c := range checks {
+		var faults []string
+		if err := m.conn.QueryRow(ctx, c.after, names[i], numbers[i]).Scan(&faults); err != nil {
+			return err
+		}
+		if len(faults) > 0 {
+			return fmt.Errorf("ballast_move.book %s. Its changes were rolled back. Correct the function, and run the command again:\n  %s",
+				c.fault, strings.Join(faults[:min(len(faults), maxListed)], "\n  "))
+		}
+	}
+	b.Changes += count
+	return nil
+}

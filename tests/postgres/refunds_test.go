@@ -1,0 +1,85 @@
+package postgrestests
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+// dispute takes back a part of the payment old-N in the table, longer ago than a job is repeated.
+func (s *shop) dispute(id string, wallet, cents int) {
+	s.t.Helper()
+	s.do(fmt.Sprintf(`SELECT apply('%[1]s', %[2]d, -%[3]d, 'chargeback');
+		UPDATE changes SET at = now() - interval '5 days' WHERE id = '%[1]s';
+		UPDATE changes SET refunded_cents = refunded_cents + %[3]d WHERE id = 'old-%[2]d'`, id, wallet, cents))
+}
+
+func TestWhatPostgresHasRefundedIsNotTakenAgain(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, 5, oneMember)
+	s.prepare()
+	s.dispute("dp-1", 1, 2000)
+	s.dispute("dp-2", 2, 5000)
+	s.step(copyCommand, "4 past payments")
+	s.dispute("dp-3", 3, 1000)
+	s.dispute("dp-4", 4, 5000) // which leaves a debt
+	s.step(copyCommand, "3 past payments")
+	s.dispute("dp-3b", 3, 1000)
+	s.step(switchCommand, "Ballast serves")
+	s.wantEqual()
+	s.run("ballast chargeback old-4", 1)
+	s.run("ballast chargeback old-3 10.00 --id dp-3", 1, "another system")
+	s.run("ballast chargeback old-2", 1)
+	s.run("ballast credit 1 50.00 --id old-1", 1)
+	s.run("ballast credit 2 50.00 --id old-2", 1)
+	s.run("ballast credit 3 50.00 --id old-3 -o json", 0, `"replayed": true`)
+	s.run(`set -e; ballast chargeback old-1; ballast chargeback old-3; ballast chargeback old-5 15.00
+		ballast credit 2 40.00 --id new-2`, 0)
+	s.step(backCommand, "PostgreSQL serves")
+	s.wantSQL(balancesSQL, "-2000 2000 -2000 -2000 1500")
+
+	// Between two switches, the table takes back a payment of Ballast, and more of a disputed one.
+	s.dispute("dp-5", 5, 500)
+	s.do("SELECT apply('dp-new', 2, -4000, 'chargeback')", "UPDATE changes SET refunded_cents = cents WHERE id = 'new-2'")
+	s.step(switchCommand, "Ballast serves")
+	s.wantEqual()
+	s.run("ballast chargeback new-2", 1)
+	s.run("ballast chargeback old-5", 0)
+	s.step(backCommand, "PostgreSQL serves")
+	s.wantSQL(balancesSQL, "-2000 -2000 -2000 -2000 -2000")
+}
+
+func TestAPaymentThatLosesItsMarkStopsTheSwitch(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, 2, oneMember)
+	s.prepare()
+	s.step(copyCommand, "2 past payments")
+	s.do("UPDATE changes SET kind = 'disputed'", "UPDATE changes SET refunded_cents = cents WHERE id = 'old-2'")
+	if out := s.run(switchCommand, 1, "PostgreSQL still serves", "old-1", "refunded"); strings.Contains(out, "old-2") {
+		t.Errorf("a payment whose refund the view shows needs no mark:\n%s", out)
+	}
+	s.do("UPDATE changes SET refunded_cents = cents")
+	s.step(switchCommand, "Ballast serves")
+	s.run("ballast chargeback old-1", 1)
+	s.run("ballast chargeback old-2", 1)
+}
+
+func TestIncomingNamesWhatARowUndoes(t *testing.T) {
+	t.Parallel()
+	for name, command := range map[string]string{"feed": backCommand, "sink": leaveCommand} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newShop(t, 3, oneMember)
+			s.prepare()
+			s.do("CREATE TABLE seen (LIKE ballast_move.incoming)",
+				strings.Replace(s.book(), "$$;", "INSERT INTO seen TABLE ballast_move.incoming; $$;", 1))
+			s.step(switchCommand, "Ballast serves")
+			s.run(`set -e; ballast chargeback old-1 20.00 --id dispute; ballast hold create 2 2.00 --id job; ballast charge 2 5.00 --hold job
+				ballast refund job 1.00 --id refund; ballast credit 3 9.00 --id new-3; ballast chargeback new-3 --id last`, 0)
+			s.awaitSink("last")
+			s.step(command, "PostgreSQL serves")
+			s.wantSQL("SELECT string_agg(id || ' ' || undoes, ', ' ORDER BY entry) FROM seen", "dispute old-1, refund job, last new-3")
+			s.wantSQL("SELECT string_agg(refunded_cents::text, ' ' ORDER BY id) FROM changes WHERE kind = 'payment'", "900 2000 0 0")
+		})
+	}
+}

@@ -1,0 +1,69 @@
+package postgrestests
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+// newShopWithKey has switched, with key-1 of wallet 1. It has spent 16.00 of 20.00 a month.
+func newShopWithKey(t *testing.T) *shop {
+	s := newShop(t, 3, oneMember)
+	s.prepare()
+	s.do("CREATE TABLE api_keys (id int, wallet int, budget_cents int, spent_cents int)", s.sql[keysSQL],
+		"INSERT INTO api_keys VALUES (1, 1, 2000, 1600)")
+	s.step(switchCommand, "Ballast serves")
+	return s
+}
+
+func TestAWayBackKeepsWhatKeysHaveSpent(t *testing.T) {
+	t.Parallel()
+	s := newShopWithKey(t)
+	s.run("set -e; ballast charge key-1 4.00 --hold job; ballast refund job 0.20", 0)
+	s.run(backCommand+" --dry-run", 1, "ballast_move.keys", "key-1")
+	s.do(strings.Replace(s.book(), "$$;", s.sql[bookKeysSQL]+"$$;", 1))
+	s.step(backCommand, "PostgreSQL serves")
+	s.wantSQL("SELECT spent_cents FROM api_keys", "1980")
+	s.step(switchCommand, "Ballast serves")
+	s.run("ballast account budget key-1", 0, "can spend 0.20")
+}
+
+func TestADryRunCatchesLostIDs(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, 1, oneMember)
+	s.prepare()
+	s.step(switchCommand, "Ballast serves")
+	s.run("ballast chargeback old-1 --id dispute", 0)
+	s.do(strings.Replace(s.book(), "WHERE amount <> 0", "WHERE kind IN ('payment', 'charge')", 1))
+	s.run(backCommand+" --dry-run", 1, "ballast_move.changes", "'dispute'")
+}
+
+func TestASwitchRemovesTheCapThatPostgresHasRemoved(t *testing.T) {
+	t.Parallel()
+	s := newShopWithKey(t)
+	s.run("ballast account cap key-1 20.00/month 25.00/24h", 0)
+	s.step(backCommand, "PostgreSQL serves")
+	s.do("UPDATE api_keys SET budget_cents = NULL")
+	s.step(switchCommand, "Ballast serves")
+	s.run("ballast account budget key-1", 0, "can spend 25.00")
+}
+
+func TestAWayBackListsFreezesAndOverdrafts(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, 2, oneMember)
+	s.prepare()
+	s.step(switchCommand, "Ballast serves")
+	s.run("set -e; ballast account freeze 1; ballast account set 2 --floor -20 --id floor", 0)
+	s.awaitSink("floor")
+	s.step(backCommand, "freeze 1", "overdraft 2 - 20.00")
+}
+
+func TestTokensForOneLedgerAreExplained(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, 1, oneMember)
+	s.prepare()
+	const withToken = `t=$(ballast token create %s --ledger usd 2> /dev/null); unset BALLAST_CERT BALLAST_KEY; export BALLAST_TOKEN=$t; `
+	s.run(fmt.Sprintf(withToken, "shop --role writer")+copyCommand, 1, "operator's certificate")
+	s.run(fmt.Sprintf(withToken, "sink --role reader")+
+		"ballast sink postgres --connect dbname=shop --schema other --create", 1, "token without --ledger")
+}
