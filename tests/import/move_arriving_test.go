@@ -124,7 +124,7 @@ func TestEveryDoorCallsAMovedIDARepeat(t *testing.T) {
 	w.check(err)
 	for _, answer := range []string{
 		string(body), w.pays("paid:old", "CONFLICT"), w.paysInTransaction("paid:old"), w.says("credit alice 1.00 --id paid:old", 1),
-		w.says("import --ledger usd "+writeFile(t, "id,account,kind,amount\npaid:old,alice,credit,1\n"), 1),
+		w.says("import --ledger usd "+writeFile(t, "id,account,kind,amount\npaid:old,alice,credit,1.00\n"), 1),
 	} {
 		answer = strings.Join(strings.Fields(answer), " ")
 		advisesID := strings.Contains(answer, "a new") || strings.Contains(answer, "another id")

@@ -145,11 +145,11 @@ func moveLeftWithReplicaBehind(m *move) {
 	m.primary.Do(m.t, "REPLICAOF NO ONE")
 	m.answers("DECRBY b:bo 5", "NOREPLICAS")
 	m.says(leaving, 0, "back:")
-	m.primary.Do(m.t, "SET b:bea 5")
+	m.primary.Do(m.t, "SET b:behind-new 5")
 	m.follow(ids)
 	m.answers("GET b:bo", "1900")
 	m.has("bo", 1900)
-	m.has("bea", 5)
+	m.has("behind-new", 5)
 }
 
 // The test leaves both sides as Ballast does when it fails before it has recorded "go".
