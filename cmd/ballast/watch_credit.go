@@ -130,6 +130,7 @@ type feedCalendarCap struct {
 	From         string   `json:"from,omitempty"`
 	AlertPercent uint32   `json:"alert_percent,omitempty"`
 	Alerts       []uint32 `json:"alerts,omitempty"`
+	feedAlreadyUsed
 }
 
 type feedAlert struct {
@@ -147,6 +148,9 @@ func viewFeedCredit(e *ballastv1.Entry, d denomination) feedCredit {
 	calendarCap := func(c *ballastv1.CalendarCap) feedCalendarCap {
 		one := feedCalendarCap{Period: c.GetPeriod(), Timezone: c.GetTimezone(), From: c.GetFrom(), AlertPercent: c.GetAlertPercent()}
 		one.Alerts = c.GetAlerts()
+		if c != nil {
+			one.feedAlreadyUsed = viewAlreadyUsed(c.AlreadyUsed, d)
+		}
 		one.Limit, one.LimitUnits = amount(c.GetLimit())
 		return one
 	}

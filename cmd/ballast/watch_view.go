@@ -136,6 +136,20 @@ type feedCap struct {
 	Window     string `json:"window"`
 	Limit      string `json:"limit"`
 	LimitUnits string `json:"limit_units"`
+	feedAlreadyUsed
+}
+
+// feedAlreadyUsed is the count with which an entry has started a cap, if it names one.
+type feedAlreadyUsed struct {
+	AlreadyUsed      string `json:"already_used,omitempty"`
+	AlreadyUsedUnits string `json:"already_used_units,omitempty"`
+}
+
+func viewAlreadyUsed(units *int64, d denomination) (v feedAlreadyUsed) {
+	if units != nil {
+		v.AlreadyUsed, v.AlreadyUsedUnits = d.withUnits(*units)
+	}
+	return v
 }
 
 type feedLowBalance struct {
@@ -218,7 +232,7 @@ func viewFeed(e *ballastv1.Entry) *feedView {
 }
 
 func viewFeedCap(c *ballastv1.VelocityCap, d denomination) feedCap {
-	v := feedCap{Window: time.Duration(c.GetWindow()).String()}
+	v := feedCap{Window: time.Duration(c.GetWindow()).String(), feedAlreadyUsed: viewAlreadyUsed(c.AlreadyUsed, d)}
 	v.Limit, v.LimitUnits = d.withUnits(c.GetLimit())
 	return v
 }
