@@ -206,7 +206,7 @@ func expiredInAnOutage(u *customer) {
 	u.setDown(false)
 	u.settles(c, 8, 0)
 	late, err := c.Operation(u.Context(), hold.ID()+"/charge")
-	if err != nil || late.GetEntry().GetReference() != hold.ID() || late.GetEntry().GetCode() != 7 {
+	if err != nil || late.GetEntry().GetChargedHold() != hold.ID() || late.GetEntry().GetCode() != 7 {
 		u.Errorf("%v: %v", late, err)
 	}
 	_, err = c.Refund(u.Context(), hold.ID())

@@ -38,7 +38,7 @@ func withAmounts() []*ballastv1.Operation {
 		}}},
 		NewCreateAccount("ann", "usd", Limits{}), NewReverseAll(1), NewRefund("job"), NewAddExtra("ann", Extra{Period: Day, Amount: units}),
 		NewHold("ann", units, HoldTerms{Timeout: time.Hour}), NewCaptureAll("job"), NewCreateGrant("ann", units, GrantTerms{}),
-		NewSetAllowance("ann", Allowance{Amount: units, Every: Month}),
+		NewSetAllowance("ann", Allowance{Amount: units, Every: Month}), NewWriteOff("ann", units),
 		NewCreateLedger("usd", "USD", 3), NewSetLedgerLimits("usd", WithDebtLimit(units)),
 		policy(&ballastv1.SetTopUpPolicy{Amount: units}), policy(&ballastv1.SetTopUpPolicy{Target: 2 * units}),
 	}

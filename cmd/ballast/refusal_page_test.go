@@ -21,7 +21,7 @@ func TestARefusalNamesItsPlaceInTheManual(t *testing.T) {
 		return path
 	}
 	group := write("group.ndjson", `{"debit": {"account": "ann", "amount": 99900000}}`)
-	rows := write("rows.csv", "id,account,kind,amount\nrow-1,ann,debit,999000\n")
+	rows := write("rows.csv", "id,account,kind,amount\nrow-1,ann,debit,999000.00\n")
 	for _, c := range []struct {
 		command []string
 		code    int

@@ -159,7 +159,7 @@ func testBadInput(s *site) {
 		{`{"account": "alice"}`, "amount", "missing"},
 		{`{"amount": "5"}`, "account", "missing"},
 		{`{"account": "alice", "amount": "5", "amount": "500"}`, "amount", "twice"},
-		{`{"account": "alice", "amout": "5"}`, "amout", "the fields are: account, amount, opening_balance, reference"},
+		{`{"account": "alice", "amout": "5"}`, "amout", "the fields are: account, amount, opening_balance, already_booked, reference"},
 		{`{"account": 5, "amount": "5"}`, "account", "a text"},
 		{`{"account": "alice", "amount": "5", "event_time": "yesterday"}`, "event_time", "2026-01-31"},
 		{`{"account": "alice", "amount": "5"`, "<nil>", "not JSON"},

@@ -6,7 +6,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/limits"
-	"github.com/ballastdb/ballast/migrate/redisids"
+	"github.com/ballastdb/ballast/migrate/standby"
 )
 
 // An id that Redis has applied gets the script's answer for a repeat, even if it was refused here.
@@ -20,7 +20,7 @@ func TestScriptsRepeatIDsFromRedis(t *testing.T) {
 	c.want("-1", "EVAL charge 2 balance:alice paid:refused 30")
 	c.want("100", "BALLAST.CREDIT balance:alice 100 paid:other")
 	for _, id := range []string{"paid:new", "paid:refused"} {
-		_, err := s.client.Submit(t.Context(), redisids.NewRecord("usd", id))
+		_, err := s.client.Submit(t.Context(), standby.UseUpID("usd", id))
 		must(t, err)
 		for range 2 {
 			c.want("[0 100]", "EVAL charge 2 balance:alice "+id+" 30")
@@ -34,7 +34,7 @@ func TestScriptsRepeatIDsFromRedis(t *testing.T) {
 	// The id of another ledger's payment must not make a new one look booked.
 	_, err := s.client.CreateLedger(t.Context(), "eur", "EUR", 2)
 	must(t, err)
-	_, err = s.client.Submit(t.Context(), redisids.NewRecord("eur", "paid:foreign"))
+	_, err = s.client.Submit(t.Context(), standby.UseUpID("eur", "paid:foreign"))
 	must(t, err)
 	c.want("-CONFLICT", "EVAL charge 2 balance:alice paid:foreign 30")
 }

@@ -10,7 +10,7 @@ import (
 var (
 	debtWords = cells.SetOf(`debt, debts, owe, owes, owed, owing, due, overdue, amountdue, balancedue, amountowed, arrears, outstanding,
 		unpaid, receivable, receivables, schuld, schulden, forderung, forderungen, rückstand, dette, deuda, debito`)
-	// Beside one of these words, a name says what the customer is owed, as "outstanding credit" does.
+	// Beside one of these words, a name says what the customer is owed: "outstanding credit".
 	owedToCustomerWords = cells.SetOf("credit, credits, refund, refunds, prepaid")
 )
 
