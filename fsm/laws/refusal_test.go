@@ -98,12 +98,13 @@ func TestACapsRefusalOpensNoTopUpThatARaiseHasFreed(t *testing.T) {
 
 // Cluster version 10 counts every refused charge as use, so it shows that the check can fail.
 func TestLaw14FindsTheFaultsOfVersion10(t *testing.T) {
+	const seed = 3 // a cap's refusal rarely breaks the law, so a new generator may need another
 	missing := []format.Code{format.CodeAccountFrozen, format.CodeVelocityExceeded, format.CodeInsufficientFunds}
 	for n := uint64(0); len(missing) > 0; n++ {
 		if n == 20*histories {
 			t.Fatalf("no refusal with the codes %d breaks law 14", missing)
 		}
-		h, _ := generate(history{law: 14, version: format.Version10}, 1, n)
+		h, _ := generate(history{law: 14, version: format.Version10}, seed, n)
 		r := newRun(format.Version10)
 		for i := range h.steps {
 			r.found = nil

@@ -25,7 +25,7 @@ func TestOnlyGrowthIsRefused(t *testing.T) {
 			l.Threshold = 5 // 0 takes it away
 		}
 		now := admission{
-			latest: math.MaxInt64, version: format.Version13, since: 1, payment: noPayment, charge: noPayment,
+			latest: math.MaxInt64, version: format.Version14, since: 1, payment: noPayment, charge: noPayment,
 			noGrowth:   func(gate.Growth) *outcome.Failure { return low },
 			tookEffect: func([]byte) bool { return false },
 			original: func(uint64, string) (format.Original, *format.Extension, error) {
@@ -53,7 +53,7 @@ func TestOnlyGrowthIsRefused(t *testing.T) {
 		t.Errorf("refused are %q, want %q", refused, want)
 	}
 	erase := fakes.Op("erase", &ballastv1.SetLabels{Account: "alice", Remove: []string{"name"}})
-	now := admission{latest: math.MaxInt64, version: format.Version13, noGrowth: func(gate.Growth) *outcome.Failure { return low }}
+	now := admission{latest: math.MaxInt64, version: format.Version14, noGrowth: func(gate.Growth) *outcome.Failure { return low }}
 	if _, failure := encodeRequest([]*ballastv1.Operation{erase}, &now); failure != nil {
 		t.Errorf("the removal of a label: %v", failure)
 	}
@@ -65,7 +65,7 @@ func TestAccountsAndLabelsAreRefusedFirst(t *testing.T) {
 	var refused []string
 	eachOperation(t, func(kind string, o *ballastv1.Operation) {
 		now := admission{
-			latest: math.MaxInt64, version: format.Version13, since: 1, payment: noPayment, charge: noPayment,
+			latest: math.MaxInt64, version: format.Version14, since: 1, payment: noPayment, charge: noPayment,
 			noGrowth: func(growth gate.Growth) *outcome.Failure {
 				return map[gate.Growth]*outcome.Failure{gate.NewAccounts: short}[growth]
 			},
