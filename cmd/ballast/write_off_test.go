@@ -42,7 +42,8 @@ func TestAnOverdraftIsWrittenOffAsBadDebt(t *testing.T) {
 	s := startAtVersion(t, fsm.SupportedVersion)
 	const allTime = " --from 2001-01-01 --until 2099-01-01"
 	s.do("account set ann --floor -50.00", "debit ann 20.00 --id job", "write-off ann 15.00")
-	s.says("report --journal"+allTime, "revenue:earned,,20.00", "assets:receivable,20.00,", "expenses:bad debt,15.00,", "assets:receivable,,15.00")
+	s.says("report --journal"+allTime, "revenue:earned,,20.00", "assets:receivable,20.00,",
+		"expenses:bad debt,15.00,", "assets:receivable,,15.00")
 	s.says("refund job 8.00", "3.00 cancels a write-off")
 	s.do("credit ann 12.00")
 	s.says("reverse 6 --ledger usd -o json", `"amount": "12.00"`, `"posted": "0.00"`)

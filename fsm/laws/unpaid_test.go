@@ -148,7 +148,9 @@ func TestWriteOffs(t *testing.T) {
 		"so is a transfer's":        {[]event{{overdraws, 20}, {transfers, 15}, all}, want{badDebt: 15, writtenOff: 15}},
 		"no more than the debt":     {[]event{{overruns, 25}, {writesOff, 26}}, want{posted: -25, unpaid: 25}},
 		"a refund cancels it":       {[]event{{paysIn, 10}, {overruns, 25}, all, {isRefunded, 0}}, want{posted: 10}},
-		"as does an earlier one":    {[]event{{paysIn, 10}, {overruns, 10}, {overruns, 15}, all, {isRefunded, 0}}, want{earned: 10, writtenOff: 5}},
+		"as does an earlier one": {
+			[]event{{paysIn, 10}, {overruns, 10}, {overruns, 15}, all, {isRefunded, 0}}, want{earned: 10, writtenOff: 5},
+		},
 		"also to a grant": {
 			[]event{{buysPack, 100}, {overruns, 1000}, {overruns, 300}, all, {isRefunded, 0}}, want{posted: 700, earned: 30},
 		},

@@ -104,9 +104,9 @@ func TestAnActivePlanThatBeginsAtItsPeriodsEndIsNoTrial(t *testing.T) {
 }
 
 func TestATrialThatAnOldClusterRefusesKeepsItsID(t *testing.T) {
-	r := &run{Options: Options{Attempt: 1}, plan: &plan{zone: time.UTC}, report: &Report{RefusedReasons: map[string]int64{}, attempt: 1}}
+	r := &run{Attempt: 1, plan: &plan{zone: time.UTC}, report: &Report{RefusedReasons: map[string]int64{}, attempt: 1}}
 	r.lookupFailed = true
-	trial := &row{planTerms: planTerms{perPeriod: 1, isTrial: true}}
+	trial := &row{perPeriod: 1, isTrial: true}
 	r.recordRefusal(t.Context(), trial, &ballastv1.Result{Code: ballastv1.ResultCode_RESULT_CODE_CONFLICTING_TERMS})
 	text := r.report.RefusedRows[0].Detail + ". " + r.report.RetryAdvice()
 	if strings.Contains(text, "new id") || !strings.Contains(text, "raise-version") || !strings.Contains(text, "--attempt 2") {

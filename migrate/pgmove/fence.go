@@ -67,9 +67,9 @@ func (m *Move) setFences(ctx context.Context, up bool) error {
 	if up {
 		action = "ENABLE ALWAYS"
 	}
-	sql := "SET CONSTRAINTS ALL IMMEDIATE" // a table with pending checks cannot be altered
+	statements := []string{"SET CONSTRAINTS ALL IMMEDIATE"} // a table with pending checks cannot be altered
 	for _, f := range m.fences {
-		sql += fmt.Sprintf("; ALTER TABLE %s %s TRIGGER %s", f.Table, action, f.Trigger)
+		statements = append(statements, fmt.Sprintf("ALTER TABLE %s %s TRIGGER %s", f.Table, action, f.Trigger))
 	}
-	return m.exec(ctx, sql)
+	return m.exec(ctx, strings.Join(statements, "; "))
 }

@@ -58,7 +58,8 @@ func TestAPeriodThatWasPaidElsewhereNamesNoPriceToCharge(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if value := statement.GetEntries()[0].GetGrant().GetValue(); value.Price == nil || value.GetPrice() != want || value.GetDeferred() != 800 {
+		value := statement.GetEntries()[0].GetGrant().GetValue()
+		if value.Price == nil || value.GetPrice() != want || value.GetDeferred() != 800 {
 			t.Errorf("at version %d, the period has %v", version, value)
 		}
 	}

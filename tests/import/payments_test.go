@@ -101,7 +101,8 @@ func TestBooksOfOpeningBalances(t *testing.T) {
 	const all = " --from 2001-01-01 --until 2099-01-01"
 	dev.says(t, 0, "report"+all, "+ paid in 0.0000", "+ transferred in 10.5001", "of which opening balances 9.5001", "- used 2.0000",
 		"- revoked 0.0000", "closing 7.5001")
-	dev.says(t, 0, "report -o csv"+all, "closing_owed,opening_balances,uncharged,", ",12.5001,0.0000,0.0000,0.0000,0.0000 bob,", ",2.0000,-3.0000")
+	dev.says(t, 0, "report -o csv"+all, "closing_owed,opening_balances,uncharged,",
+		",12.5001,0.0000,0.0000,0.0000,0.0000 bob,", ",2.0000,-3.0000")
 	dev.says(t, 0, "report --revenue"+all, "+ sold 0.0000 - earned 2.0000", "of which opening balances 9.5001", "receivable at close 2.0000")
 	dev.says(t, 0, "report --revenue -o json"+all, `"opening_balances": "9.5001"`)
 	for flags, amount := range map[string]string{"--journal": "9.5001", "--journal --rounded": "9.50"} {

@@ -15,7 +15,8 @@ func TestTheAdviceForARefusedPlanWorks(t *testing.T) {
 	c.says(t, 1, plans("s1,ann,100,5,2026-10-20,2027-01-19\n"), "nothing was sent",
 		"on 20 December 2026, 00:00:00 UTC and on 20 January 2027")
 	wrong := plans("s1,ann,100,5,2026-10-20,2027-02-20\ns2,bob,100,5,2026-10-20,2026-12-20\n")
-	if out := c.says(t, 0, wrong+" --dry-run", "of its plan ends on 20 January 2027", "its period has ended"); strings.Contains(out, "new id") {
+	dryRun := wrong + " --dry-run"
+	if out := c.says(t, 0, dryRun, "of its plan ends on 20 January 2027", "its period has ended"); strings.Contains(out, "new id") {
 		t.Errorf("a dry run uses no id:\n%s", out)
 	}
 	if out := c.says(t, 1, wrong, "--timezone. The corrected row needs a new id"); strings.Contains(out, "--attempt") {
