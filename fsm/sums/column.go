@@ -91,17 +91,20 @@ var (
 	columnTo   = [...]Column{customer: TransferredOut, credits: Revoked, debits: Used, expired: Expired}
 )
 
-// counts reports whether an entry can have postings.
-func counts(e *format.Entry) bool {
+// counts reports whether an entry matters to any report. The end of a hold can change the unpaid
+// debt, although it has no posting.
+func counts(e *format.Entry) bool { return mayHavePostings(e) || e.More().Unpaid != 0 }
+
+func mayHavePostings(e *format.Entry) bool {
 	x := e.More()
 	return e.Amount != 0 || e.Kind == format.EntryGrantCarried || e.Kind == format.EntryDebtPaid || x.Chargeback != nil || x.Uncharged != 0 ||
-		x.Unpaid != 0 || x.Grant != nil && (x.Grant.Value.Change != 0 || x.Grant.HasReturned || e.Kind == format.EntryAllowanceGranted)
+		x.Grant != nil && (x.Grant.Value.Change != 0 || x.Grant.HasReturned || e.Kind == format.EntryAllowanceGranted)
 }
 
 // appendPostings appends what an entry means for the account at slot, which is one of its accounts.
 // Together, the postings change the balance and the free credit exactly as the entry did.
 func (r roles) appendPostings(list []posting, e *format.Entry, slot uint32, code entryCode) []posting {
-	if !counts(e) {
+	if !mayHavePostings(e) {
 		return list
 	}
 	x := e.More()
