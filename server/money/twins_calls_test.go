@@ -127,6 +127,7 @@ func (c *twinCalls) movement(amount int64) proto.Message {
 		&ballastv1.BoundedChange{Account: c.customer(), Amount: -amount, Partial: c.sometimes()},
 		&ballastv1.Reverse{Sequence: oneOf(c.Rand, c.sequences...)},
 		&ballastv1.Payout{Account: c.customer(), Amount: amount},
+		&ballastv1.WriteOff{Account: c.customer(), All: true},
 		&ballastv1.Chargeback{Of: &ballastv1.Chargeback_Payment{Payment: c.name("credit", "create_grant", "top-up")}},
 	)
 }
