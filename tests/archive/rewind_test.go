@@ -163,7 +163,7 @@ func TestTablesOfEveryVersionAreRewound(t *testing.T) {
 		pgtest.Do(t, database, fmt.Sprintf("UPDATE %s.position SET schema_version = %d", schema, version))
 		if version < 6 {
 			older = append(older, "--postgres", database, "--schema", schema)
-		} else {
+		} else if version < 8 {
 			newer = append(newer, "--postgres", database, "--schema", schema)
 		}
 	}

@@ -157,7 +157,8 @@ func (d *database) checkAndReadPosition(ctx context.Context, tx pgx.Tx, c *Confi
 // adopt gives empty tables their position, and returns their version.
 func (d *database) adopt(ctx context.Context, tx pgx.Tx, cluster string) (version int, err error) {
 	const byColumns = `SELECT 2 + count(*) FROM pg_attribute WHERE attrelid = to_regclass($1)
-		AND attname IN ('reread_after', 'callers_after', 'additions_after', 'codes_after', 'charges_after', 'suspensions_after')`
+		AND attname IN ('reread_after', 'callers_after', 'additions_after', 'codes_after', 'charges_after', 'suspensions_after',
+			'details_after')`
 	if err := tx.QueryRow(ctx, byColumns, d.in("%s.position")).Scan(&version); err != nil {
 		return 0, err
 	}

@@ -46,8 +46,9 @@ var (
 	chargePass   = pass{version: 7, since: feature.Charges, ddl: ddl7, column: "charges_after", complete: (*batch).completeCharge}
 
 	suspensionPass = pass{version: 8, since: feature.Suspensions, ddl: ddl8, column: "suspensions_after", complete: (*batch).completeVersion11}
+	detailPass     = pass{version: 9, since: 14, ddl: ddl9, column: "details_after", complete: (*batch).completeDetails}
 
-	passes = []pass{creditPass, callerPass, additionPass, codePass, chargePass, suspensionPass}
+	passes = []pass{creditPass, callerPass, additionPass, codePass, chargePass, suspensionPass, detailPass}
 )
 
 // lockForMigration keeps writers and vacuums out, but no reader, so it may wait for long. The
@@ -114,7 +115,10 @@ func (s *sink) completePasses(ctx context.Context, d *database) error {
 	if err := s.rereadKept(ctx, d, chargePass, "uncharged"); err != nil {
 		return err
 	}
-	return s.rereadKept(ctx, d, suspensionPass, "suspended")
+	if err := s.rereadKept(ctx, d, suspensionPass, "suspended"); err != nil {
+		return err
+	}
+	return s.rereadKept(ctx, d, detailPass, "details")
 }
 
 // versionBefore returns the version before the first pass that is not over. columns are those of
@@ -247,6 +251,16 @@ func (b *batch) completeCharge(e *ballastv1.Entry) error {
 // completeVersion11 adds what an old sink left out of an entry of cluster version 11.
 func (b *batch) completeVersion11(e *ballastv1.Entry) error {
 	return errors.Join(b.completeFreeze(e), b.completeTopUp(e))
+}
+
+// completeDetails adds what an old sink left out of an entry of cluster version 14. Without its
+// details, a write-off looks like a payment.
+func (b *batch) completeDetails(e *ballastv1.Entry) error {
+	details, err := exporter.Details(e)
+	if details != "" {
+		b.queue("UPDATE %s.entries SET details = $2 WHERE sequence = $1 AND details IS DISTINCT FROM $2", bigint(e.GetSequence()), details)
+	}
+	return err
 }
 
 // completeFreeze tells a suspension, which an old sink wrote as a freeze, from a real freeze.

@@ -32,7 +32,7 @@ func (b *expiredBook) Watch(ctx context.Context, from client.Position) iter.Seq2
 	}
 }
 
-const dropVersion8 = "ALTER TABLE position DROP suspensions_after; ALTER TABLE accounts DROP suspended;" +
+const dropVersion8 = "ALTER TABLE position DROP details_after, DROP suspensions_after; ALTER TABLE accounts DROP suspended;" +
 	"ALTER TABLE top_ups DROP price, DROP currency;"
 
 const dropVersion7 = dropVersion8 + "ALTER TABLE position DROP charges_after; ALTER TABLE entries DROP uncharged;"
@@ -140,8 +140,8 @@ func TestMigrationAddsCallers(t *testing.T) {
 				t.Errorf("watches start after %v, although no entry of the tables has a caller", feed.starts)
 			}
 			b.withoutCallers(oldest-1).check(t, connect, schema)
-			if got := rows(t, connect, "SELECT concat(schema_version, callers_after) FROM "+schema+".position"); got[0] != "8" {
-				t.Errorf("the version and the progress are %q, want 8 and none", got)
+			if got := rows(t, connect, "SELECT concat(schema_version, callers_after) FROM "+schema+".position"); got[0] != "9" {
+				t.Errorf("the version and the progress are %q, want 9 and none", got)
 			}
 		})
 	}

@@ -136,6 +136,7 @@ func (r *storedRow) entry() (e *ballastv1.Entry, err error) {
 
 // isPartial reports whether an older sink may have left something out that matters. Tables before
 // version 6 show no groups. Versions 6 and 7 have all of a plain credit, debit or transfer.
+// Version 8 has all of cluster version 13, and the raise to 14 waits until its sinks are upgraded.
 func (r *storedRow) isPartial(e *ballastv1.Entry) bool {
 	switch e.GetKind() {
 	case ballastv1.EntryKind_ENTRY_KIND_CREDIT, ballastv1.EntryKind_ENTRY_KIND_DEBIT, ballastv1.EntryKind_ENTRY_KIND_TRANSFER:
@@ -143,5 +144,5 @@ func (r *storedRow) isPartial(e *ballastv1.Entry) bool {
 			return r.SchemaVersion < codePass.version
 		}
 	}
-	return r.SchemaVersion < SchemaVersion
+	return r.SchemaVersion < suspensionPass.version
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // SchemaVersion is the version of the tables that this program writes.
-const SchemaVersion = 8
+const SchemaVersion = 9
 
 // DefaultSchema is the default name of the schema with the tables.
 const DefaultSchema = "ballast"
@@ -31,6 +31,8 @@ var (
 	ddl7 string
 	//go:embed schema8.sql
 	ddl8 string
+	//go:embed schema9.sql
+	ddl9 string
 )
 
 // schemaName matches names that are safe to put into statements.
@@ -47,7 +49,7 @@ func CheckSchema(name string) error {
 
 // DDL returns the statements that make the tables in a schema of this name. CheckSchema must have
 // accepted the name.
-func DDL(name string) string { return inSchema(ddl2+ddl3+ddl4+ddl5+ddl6+ddl7+ddl8, name) }
+func DDL(name string) string { return inSchema(ddl2+ddl3+ddl4+ddl5+ddl6+ddl7+ddl8+ddl9, name) }
 
 func inSchema(ddl, name string) string {
 	made := strings.ReplaceAll(ddl, "ballast.", quoted(name)+".")

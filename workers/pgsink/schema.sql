@@ -1,4 +1,4 @@
--- Ballast's books of record, schema version 8: what `ballast sink postgres` keeps up to date from the feed.
+-- Ballast's books of record, schema version 9: what `ballast sink postgres` keeps up to date from the feed.
 -- Amounts are decimals of their ledger's scale, exactly. Times are UTC, cut to microseconds; *_ns have them in Unix nanoseconds.
 -- Nobody else writes to these tables; add indexes, views and grants as you like.
 CREATE SCHEMA ballast;

@@ -257,8 +257,8 @@ func TestRefusalsOfTheSink(t *testing.T) {
 	pgtest.Do(t, connect, "UPDATE ballast.position SET link = link + 1")
 	want("another history", Run(t.Context(), b, c), ErrOtherHistory, "finish-restore")
 	pgtest.Do(t, connect, "UPDATE ballast.position SET link = link - 1, schema_version = 1")
-	want("another version", Run(t.Context(), b, c), ErrOtherVersion, "expected 8")
-	pgtest.Do(t, connect, "UPDATE ballast.position SET schema_version = 8",
+	want("another version", Run(t.Context(), b, c), ErrOtherVersion, "expected 9")
+	pgtest.Do(t, connect, "UPDATE ballast.position SET schema_version = 9",
 		"DELETE FROM ballast.holds", "DELETE FROM ballast.top_ups", "DELETE FROM ballast.accounts WHERE NOT system")
 	b.grow(50)
 	want("somebody else's change", Run(t.Context(), b, c), ErrRows, "create the tables again")
