@@ -172,6 +172,8 @@ func TestTablesOfEveryVersionAreRewound(t *testing.T) {
 	b.wantBalances(map[string]int64{account(1): 101}, &processor{})
 	b.run(1, finishLine(append(newer, target, "--yes")...), `id "capture": the tables are those of an older sink`)
 	b.wantBalances(map[string]int64{account(0): 100, account(1): 96}, &processor{})
+	b.run(0, finishLine("--postgres", database, "--schema", "v8", target, "--yes"))
+	b.wantBalances(map[string]int64{account(0): 97, account(1): 96}, &processor{})
 	b.sink(database, "fresh")
 	for version := 2; version < pgsink.SchemaVersion; version++ {
 		b.sink(database, fmt.Sprint("v", version))
