@@ -33,7 +33,7 @@ var previewedLines = []string{
 	"topup settle TOP-UP succeeded", "grant revoke TOP-UP --id back", "apply GROUP", "freeze dee", "unfreeze dee",
 	"each --prefix ann --id all --yes -- allowance set 6.00 --name images",
 	"hold create ann 1.00 --id job", "charge ann 2.00 --hold job", "account create eve --ledger usd --id eve", "charge eve 1.00",
-	"account suspend eve --id suspended", "suspend dee",
+	"write-off eve 0.40", "account suspend eve --id suspended", "suspend dee",
 	"ledger set eur --debt-limit 5.00", "ledger set eur --no-debt-limit --id lifted",
 }
 
@@ -118,6 +118,7 @@ var comparedElsewhere = map[string][]string{
 	"../import/dry_run_test.go": {"import", "import redis", "redis move switch", "redis move back", "redis move finish"},
 
 	"../../cmd/ballast/ledger_standby_test.go": {"ledger standby"},
+	"../postgres/money_test.go":                {"postgres move back"},
 	"../archive/finish_test.go":                {"cluster finish-restore"},
 }
 

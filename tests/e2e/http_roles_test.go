@@ -99,6 +99,9 @@ var narrowestUses = []struct{ tokens, request, body, says string }{
 	{"charger", "POST /v1/debits", `{"account": "key", "amount": "2", "reference": "run-97"}`, `"available":"141.00"`},
 	{"charger", "POST /v1/accounts/ann/reference-refund/preview", `{"reference": "run-97"}`, `"amount":"2.00"`},
 	{"charger", "POST /v1/accounts/ann/reference-refund", `{"reference": "run-97"}`, `"available":"143.00"`},
+	{"writer", "POST /v1/accounts", `{"account": "overran", "ledger": "gbp"}`, `"result":"applied"`},
+	{"charger", "POST /v1/charges", `{"account": "overran", "amount": "5"}`, `"posted":"-5.00"`},
+	{"writer", "POST /v1/write-offs", `{"account": "overran", "amount": "2"}`, `"available":"-3.00"`},
 	{"reader charger", "GET /v1/clock", "", `"test_clock":false`},
 	{"operator", "POST /v1/clock/advance", `{"by": "1h"}`, `no_test_clock`},
 }

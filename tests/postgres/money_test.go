@@ -1,6 +1,7 @@
 package postgrestests
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 
@@ -8,6 +9,17 @@ import (
 )
 
 const balancesSQL = "SELECT string_agg(cents::text, ' ' ORDER BY id) FROM wallets"
+
+// compareDryRun checks that a way back books as many changes as its dry run has announced.
+func (s *shop) compareDryRun(command, line string) {
+	s.t.Helper()
+	preview := s.run("ballast "+command+" --dry-run", 0, "Nothing was changed")
+	count := regexp.MustCompile(`\d+ changes`).FindString(preview)
+	if count == "" {
+		s.t.Fatalf("the dry run counts no changes:\n%s", preview)
+	}
+	s.step(line, "PostgreSQL serves", "Booked "+count)
+}
 
 func TestOperationsWithSeveralEntriesGoBack(t *testing.T) {
 	t.Parallel()
@@ -23,8 +35,7 @@ func TestOperationsWithSeveralEntriesGoBack(t *testing.T) {
 		ballast charge 3 1.00 --reference run-7 --hold `+longID+`
 		ballast charge 3 2.00 --reference run-7 --hold `+capitals+`; ballast chargeback old-3 --id dispute-3`, 0)
 	s.awaitSink("dispute-3")
-	s.run(backCommand+" --dry-run", 0, "Nothing was changed")
-	s.step(leaveCommand, "PostgreSQL serves")
+	s.compareDryRun("postgres move back", leaveCommand)
 	s.wantEqual()
 	s.wantSQL("SELECT cents FROM changes WHERE id = 'refund-1'", "500")
 	s.wantSQL("SELECT cents FROM changes WHERE id = '"+longID+"'", "-100")
