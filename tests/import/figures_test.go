@@ -245,7 +245,8 @@ func TestReportsFiguresFromEachSource(t *testing.T) {
 	pgtest.Do(t, connect, "SET search_path = ballast", "DROP TABLE codes", "ALTER TABLE position DROP codes_after",
 		"ALTER TABLE entries DROP inherited_code, DROP other_debt, DROP group_place", "ALTER TABLE accounts DROP labels, DROP labels_sequence",
 		"ALTER TABLE position DROP suspensions_after", "ALTER TABLE accounts DROP suspended", "ALTER TABLE top_ups DROP price, DROP currency",
-		"ALTER TABLE position DROP details_after, DROP charges_after", "ALTER TABLE entries DROP uncharged", "UPDATE position SET schema_version = 5")
+		"ALTER TABLE position DROP details_after, DROP charges_after", "ALTER TABLE entries DROP uncharged",
+		"UPDATE position SET schema_version = 5")
 	sink()
 	credittest.Same(t, "migrated entries", credittest.Rows(t, connect, "SELECT * FROM ballast.entries"), rows)
 	dev.must("code", "rename", "chat", "talk", "--ledger", "usd")
