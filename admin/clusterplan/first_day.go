@@ -91,13 +91,13 @@ func (f *Former) histories(ctx context.Context) ([]archive.History, error) {
 	if !planned {
 		return nil, nil
 	}
-	if settings.usesRole() {
+	if settings.UsesRole() {
 		return nil, errors.New("only the hosts have the role that gives access to the bucket")
 	}
 	s, err := store.Open(settings.Target, func(name string) (string, bool) {
 		value, set := settings.Env[name]
 		if settings.Files[value] != nil { // such as AWS_CA_BUNDLE
-			value = filepath.Join(f.Dir, f.plan.folderOf(f.workers.hostsOf(Archive, f.plan.Hosts)[0]), "workers", Archive, value)
+			value = filepath.Join(f.Dir, f.plan.folderOf(hostsOf(f.workers, Archive, f.plan.Hosts)[0]), "workers", Archive, value)
 		}
 		return value, set
 	})

@@ -18,6 +18,7 @@ import (
 
 	"github.com/ballastdb/ballast/internal/workerkind"
 	"github.com/ballastdb/ballast/workers/webhook"
+	"github.com/ballastdb/ballast/workers/workersfile"
 )
 
 // Folder describes what one host runs. It lists the files, because a copy over an older copy may
@@ -77,7 +78,7 @@ func ReadFolder(dir string) (f Folder, err error) {
 			"if an older version made the plan, repeat that command: %w", err)
 	}
 	for _, w := range f.Workers {
-		if kindIndex(w.Name) < 0 || slices.ContainsFunc(w.Files, func(name string) bool { return !filepath.IsLocal(name) }) {
+		if workersfile.KindIndex(w.Name) < 0 || slices.ContainsFunc(w.Files, func(name string) bool { return !filepath.IsLocal(name) }) {
 			return f, fmt.Errorf("%s has a worker %q that this program cannot install: use the version that made the plan", dir, w.Name)
 		}
 	}
@@ -151,7 +152,7 @@ func (w *writer) installable(f *Folder, workers Workers) error {
 	}
 	for _, k := range workerkind.Kinds {
 		dir := filepath.Join(f.Name, "workers", k.Service)
-		if !slices.Contains(workers.hostsOf(k.Service, w.Hosts), f.Host) {
+		if !slices.Contains(hostsOf(workers, k.Service, w.Hosts), f.Host) {
 			if err := os.RemoveAll(w.path(dir)); err != nil {
 				return err
 			}
@@ -178,7 +179,7 @@ func (w *writer) worker(dir, host string, k workerkind.Kind, settings Worker) (p
 	}
 	placed = PlacedWorker{Name: k.Service, Files: slices.Concat(certificateFiles, slices.Sorted(maps.Keys(files)))}
 	if k.Service == Archive || k.Service == TrialRestore {
-		placed.Writes = folderPath.FindString(settings.Target)
+		placed.Writes = settings.Folder()
 	}
 	files[EnvironmentFile] = w.environment(host, k, settings)
 	for name, content := range files {

@@ -45,7 +45,7 @@ func (f *Former) awaitWorkers(ctx context.Context, list func(context.Context) (*
 func (f *Former) checkWorkers(reported []*ballastv1.Worker) (warnings []string, err error) {
 	var faults []string
 	for _, k := range workerkind.Kinds {
-		hosts := f.workers.hostsOf(k.Service, f.plan.Hosts)
+		hosts := hostsOf(f.workers, k.Service, f.plan.Hosts)
 		if len(hosts) == 0 {
 			continue
 		}
@@ -55,7 +55,7 @@ func (f *Former) checkWorkers(reported []*ballastv1.Worker) (warnings []string, 
 			text := fmt.Sprintf("%s fails on %s: %s", k.Service, p.GetHost(), p.GetProblem())
 			switch {
 			case p.GetProblem() == "":
-			case k.Service == Archive && folderPath.MatchString(f.workers[Archive].Target):
+			case k.Service == Archive && f.workers[Archive].Folder() != "":
 				faults = append(faults, text+". If the folder has another owner, run there: chown ballast-archive: "+f.workers[Archive].Target)
 			case k.Service == Archive:
 				faults = append(faults, text)

@@ -39,7 +39,7 @@ func (p Plan) Recovery(dir string) (r Recovery, err error) {
 		if filepath.IsAbs(file) {
 			return file
 		}
-		return filepath.Join(dir, p.folderOf(workers.hostsOf(worker, p.Hosts)[0]), "workers", worker, file)
+		return filepath.Join(dir, p.folderOf(hostsOf(workers, worker, p.Hosts)[0]), "workers", worker, file)
 	}
 	topUp, postgres := workerkind.Of(workerkind.TopUp).Service, workerkind.Of(workerkind.Postgres).Service
 	r.Env = map[string]string{}
@@ -57,7 +57,7 @@ func (p Plan) Recovery(dir string) (r Recovery, err error) {
 		r.IdentityFiles = append(r.IdentityFiles, path(TrialRestore, match[1]))
 	}
 	sink := workers[postgres]
-	r.Database, r.Schema = sink.Target, sink.flag("schema")
+	r.Database, r.Schema = sink.Target, sink.Flag("schema")
 	for file := range sink.Files { // such as sslrootcert=ca.pem
 		r.Database = strings.ReplaceAll(r.Database, "="+file, "="+path(postgres, file))
 	}
@@ -66,7 +66,7 @@ func (p Plan) Recovery(dir string) (r Recovery, err error) {
 		if strings.Contains(w.Flags, "--allow-http") {
 			r.Processor["allow-http"] = "true"
 		}
-		if file := w.flag("authorization-file"); file != "" {
+		if file := w.Flag("authorization-file"); file != "" {
 			r.Processor["authorization-file"] = path(topUp, file)
 		}
 	}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/ballastdb/ballast/internal/pki"
 	"github.com/ballastdb/ballast/internal/tlsauth"
-	"github.com/ballastdb/ballast/internal/workerkind"
+	"github.com/ballastdb/ballast/workers/workersfile"
 )
 
 const allWorkers = `
@@ -26,7 +26,7 @@ func readWorkers(t *testing.T, text string) (Workers, error) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "workers.toml")
 	must(t, os.WriteFile(path, []byte(text), 0o600))
-	return ReadWorkers(path, func(_, _ []string) error { return nil })
+	return workersfile.Read(path, func(_, _ []string) error { return nil })
 }
 
 func planWith(t *testing.T, out, text string) Result {
@@ -82,39 +82,6 @@ func TestEachWorkerHasTwoHostsAndItsOwnCredentials(t *testing.T) {
 	must(t, err)
 	if without.Changed || planWith(t, out, allWorkers).Changed || !maps.Equal(before, files(t, out)) {
 		t.Error("a second run changed the plan")
-	}
-}
-
-func TestMistakesInTheWorkersAreRefused(t *testing.T) {
-	for text, want := range map[string]string{
-		`webhooks.target = "https://a"`:        "unknown section",
-		`webhook.url = "https://a"`:            "unknown key webhook.url",
-		`[webhook]`:                            "target is missing",
-		`topup.target = "http://shop.example"`: "--allow-http",
-		`topup = {target = "https://a", flags = "--authorization-file hush"}`: "to the files list",
-
-		`archive.target = "backups"`:                           "absolute path",
-		`archive.target = "s3://backups"`:                      "AWS_ACCESS_KEY_ID",
-		`archive = {target = "/a", flags = "--encrypt-to k"}`:  "--identity",
-		`archive = {target = "/a", hosts = ["a", "a"]}`:        "named twice",
-		`archive = {target = "/a", files = ["ca.crt"]}`:        "is taken",
-		`kafka.target = "kafka.example"`:                       "host:port",
-		`kafka.target = "kafka.example:9092"`:                  "--tls",
-		`nats.target = "tls://me:hush@nats.example"`:           "--password-file",
-		`kafka = {target = "a:1", flags = "--tls --user b"}`:   "--sasl",
-		`nats = {target = "tls://a", flags = "--subject=a.*"}`: "--subject",
-		`nats = {target = "tls://a", flags = "--broker-ca b"}`: "to the files list",
-		`nats = {target = "tls://a", flags = "--nkey-file b"}`: "to the files list",
-		`nats = {target = "tls://a", flags = "--in-flight 0"}`: "--in-flight",
-		`postgres.target = "host=a password=hush"`:             "PGPASSWORD",
-		`postgres.target = "postgres://me:hush@a/b"`:           "PGPASSWORD",
-		`postgres = {target = "a", env = {PGPASSWORD = hush}}`: "line 1",
-		`postgres = {target = "a", env = {PGPASSWORD = ""}}`:   "is empty",
-		`postgres = {target = "a", env = {A = "hush\nB=c"}}`:   "control character",
-		`postgres = {target = "a", env = {BALLAST_KEY = "k"}}`: "reserved",
-	} {
-		_, err := readWorkers(t, text)
-		wantError(t, err, want)
 	}
 }
 
@@ -217,12 +184,4 @@ func TestOnlyANewClusterMayForm(t *testing.T) {
 	}
 	must(t, os.WriteFile(filepath.Join(f.Dir, formedFile), nil, 0o600))
 	wantError(t, check(), "this cluster existed")
-}
-
-func TestEveryKindHasATargetCheck(t *testing.T) {
-	for _, k := range workerkind.Kinds {
-		if targetChecks[k.Name] == nil {
-			t.Errorf("%s has no row in targetChecks", k.Name)
-		}
-	}
 }

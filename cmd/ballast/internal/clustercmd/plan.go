@@ -18,6 +18,7 @@ import (
 	"github.com/ballastdb/ballast/admin/hostinstall"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/workers/workersfile"
 )
 
 func newClusterPlanCommand(a *cli.App) *cobra.Command {
@@ -42,7 +43,7 @@ func newClusterPlanCommand(a *cli.App) *cobra.Command {
 			}
 		}
 		if workers != "" {
-			if o.Workers, err = clusterplan.ReadWorkers(workers, flagChecker(cmd.Root())); err != nil {
+			if o.Workers, err = workersfile.Read(workers, flagChecker(cmd.Root())); err != nil {
 				return cli.Usagef("%s: %v", workers, err)
 			}
 			warnIfPublic(a, workers)
