@@ -1,5 +1,5 @@
 // Package archive defines the format of the continuous archive: bases, which are snapshots with
-// their journal, and the committed log between them. docs/internals/archive.md has the tables and
+// their journal, and the committed log between them. archive/README.md has the tables and
 // the reasons.
 //
 // It knows objects, their names, and which of them a moment needs, but not what pages and entries

@@ -36,7 +36,7 @@ const (
 	goldenPayload = "28b52ffd" + "200f" + "790000" + "04" + "0200000000000000" + "02000000" + "6869"
 )
 
-// goldenObject builds an object by the table in docs/internals/archive.md.
+// goldenObject builds an object by the table in archive/README.md.
 func goldenObject(version byte) []byte {
 	payload, _ := hex.DecodeString(goldenPayload)
 	n := len(goldenHeader)

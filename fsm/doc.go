@@ -6,7 +6,7 @@
 //	     │                                     │    ├─ cluster        cluster version, marker
 //	     │                                     │    └─ checkpoints    digests of the whole state
 //	     │                                     └── journal.Journal    entries
-//	     ├─ Snapshot ── Persist: writes changed pages to a PageSink (docs/internals/snapshots.md)
+//	     ├─ Snapshot ── Persist: writes changed pages to a PageSink (snapshots/README.md)
 //	     └─ Restore ── verifies, then swaps in a state from a PageSource or a Receiver
 //
 // The whole state is stored in the pages of one page.Space, so one digest covers all of it. At the

@@ -12,7 +12,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/proposal"
 )
 
-// Layout of the header that is stored with a snapshot's pages: see docs/internals/snapshots.md. All
+// Layout of the header that is stored with a snapshot's pages: see snapshots/README.md. All
 // numbers are little-endian.
 const (
 	headerMagic   = "BLSTSNAP"

@@ -8,7 +8,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/page"
 )
 
-// Items answer wants. docs/internals/snapshots.md has the table. An answer is sent in chunks of
+// Items answer wants. snapshots/README.md has the table. An answer is sent in chunks of
 // whole items.
 const (
 	itemsVersion = 1

@@ -205,7 +205,7 @@ func (m *Manifest) encodedBytes() int {
 	return manifestHeader + lists + len(m.Meta) + hashBytes
 }
 
-// encode returns the manifest in the format of docs/internals/snapshots.md.
+// encode returns the manifest in the format of snapshots/README.md.
 func (m *Manifest) encode() []byte {
 	le := binary.LittleEndian
 	b := m.appendHead(make([]byte, 0, m.encodedBytes()))

@@ -7,7 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Layout of a manifest's Meta: raft's data, followed by the owner's. docs/internals/snapshots.md
+// Layout of a manifest's Meta: raft's data, followed by the owner's. snapshots/README.md
 // has the table.
 const (
 	raftMetaVersion = 1

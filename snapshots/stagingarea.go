@@ -14,7 +14,7 @@ import (
 )
 
 // The staging area consists of a pack that no manifest names yet, and a list of the pages in it.
-// docs/internals/snapshots.md describes the format, and what survives which crash.
+// snapshots/README.md describes the format, and what survives which crash.
 const (
 	areaSuffix     = ".staged"
 	areaMagic      = "BLSTSTAG"

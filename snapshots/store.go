@@ -1,5 +1,5 @@
 // Package snapshots keeps the newest snapshot of a state on disk. It is written incrementally, as
-// packs of pages and a manifest. docs/internals/snapshots.md describes the format, what survives
+// packs of pages and a manifest. snapshots/README.md describes the format, what survives
 // which crash, and the trade-offs.
 package snapshots
 

@@ -8,7 +8,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/page"
 )
 
-// Wants are the pages that one member requests from another. docs/internals/snapshots.md has the
+// Wants are the pages that one member requests from another. snapshots/README.md has the
 // table.
 const (
 	// maxWants is the largest number of wants in a batch, and maxWantsBytes the largest size of

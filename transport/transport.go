@@ -1,6 +1,6 @@
 // Package transport carries hashicorp/raft's messages between the members of a cluster over gRPC.
 //
-// docs/internals/transport.md describes the design: one owner for each peer, a time limit for every
+// transport/README.md describes the design: one owner for each peer, a time limit for every
 // wait, and protection against faults of the raft library. The package does not interpret log
 // entries.
 package transport

@@ -6,5 +6,5 @@
 //	                                    └── Draft ── AppendEntry ── bytes ── DecodeEntry ── Entry
 //
 // Its numbers and encodings are stored, and travel between members of different releases. So they
-// only grow, and never change. docs/internals/entry.md and proposal.md have the tables.
+// only grow, and never change. fsm/format/README.md and fsm/proposal/README.md have the tables.
 package format

@@ -143,7 +143,7 @@ type Entry struct {
 	Link uint64
 }
 
-// Layout of an entry. docs/internals/entry.md has the table.
+// Layout of an entry. fsm/format/README.md has the table.
 //
 //	length 2 | version 1 | kind 1 | flags 2 | id length 1 | reference length 1 | sequence 8 |
 //	time 8 | slots 4, 4 | previous 8, 8 | amount 8 | posted 8, 8 | event time 0 or 8 |

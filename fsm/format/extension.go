@@ -1,7 +1,7 @@
 package format
 
 // Extension has the fields that cluster version 3 added to entries. An entry that needs none of
-// them has no Extension. docs/internals/entry.md has the encoding.
+// them has no Extension. fsm/format/README.md has the encoding.
 type Extension struct {
 	// Due is the instant at which an expiry or a renewal took effect, in Unix nanoseconds. The
 	// entry may have been written later. 0: the entry counts from its log time.

@@ -8,7 +8,7 @@ import (
 )
 
 // A job is charged by one KindCharge, or by a step: a capture or a debit under one of the job's
-// ids, as histories have them. This file says which ids belong to a job. docs/internals/charge.md
+// ids, as histories have them. This file says which ids belong to a job. fsm/ledger/charge.md
 // has the terms and the rules.
 
 // Rival is an id under which another operation may have charged an operation's job.

@@ -5,7 +5,7 @@
 //
 // A segment is named after the sequence number of its first entry. Its header holds that number,
 // the first entry's place in the whole journal, and the hash of the chain before it.
-// docs/internals/journal.md has the tables.
+// fsm/journal/README.md has the tables.
 //
 // The raft log is the journal's write-ahead log. So an append is one write without fsync. If a
 // crash tears off a tail, replaying the log writes the same bytes to the same places, because

@@ -12,7 +12,7 @@ import (
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
-// Layout of a segment's header: see docs/internals/journal.md. All numbers are little-endian.
+// Layout of a segment's header: see fsm/journal/README.md. All numbers are little-endian.
 const (
 	magic = "BALLASTJ"
 	// FormatVersion is the newest format version of segments, that of compressed ones.

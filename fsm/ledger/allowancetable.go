@@ -10,7 +10,7 @@ import (
 
 // The allowance without a name lies in the wallet's record. Any other has a record of its own,
 // which begins like a wallet's. The one without a name gets such a record too, if it has extras.
-// docs/internals/state.md has the table.
+// fsm/ledger/README.md has the table.
 
 // allowanceExtras is what a wallet's record has no room for.
 type allowanceExtras struct {

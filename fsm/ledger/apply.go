@@ -12,7 +12,7 @@ type Output struct {
 	// Results has one result for each operation, in order.
 	Results []Result
 	// Entries has the entries of the operations that took effect, encoded, chained and concatenated
-	// (docs/internals/entry.md).
+	// (fsm/format/README.md).
 	Entries []byte
 	// Hashes has the chain's hash after each entry.
 	Hashes [][2]uint64

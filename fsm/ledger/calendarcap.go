@@ -29,7 +29,7 @@ type calendarCap struct {
 }
 
 // budget is an account's calendar caps for all charges, or all its caps for one set of codes.
-// Calendar caps that are set come first. docs/internals/state.md has the layout of its record.
+// Calendar caps that are set come first. fsm/ledger/README.md has the layout of its record.
 type budget struct {
 	account uint32
 	caps    [MaxAllCaps]calendarCap

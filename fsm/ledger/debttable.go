@@ -9,7 +9,7 @@ import (
 )
 
 // debt is the decoded record of an account that has ever owed for charges. debt.go explains it, and
-// docs/internals/state.md has the table.
+// fsm/ledger/README.md has the table.
 type debt struct {
 	account uint32
 	// owed is the debt from charges: end - paid, less the spans between them.

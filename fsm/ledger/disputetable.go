@@ -8,7 +8,7 @@ import (
 )
 
 // dispute is the decoded record of what one chargeback took from one grant, or from the plain
-// balance. chargeback.go explains it, and docs/internals/state.md has the table.
+// balance. chargeback.go explains it, and fsm/ledger/README.md has the table.
 type dispute struct {
 	account uint32
 	grant   uint32 // slot + 1; 0: it is about a credit

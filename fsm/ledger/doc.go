@@ -9,7 +9,7 @@
 //
 // It is deterministic. It uses no clock (every call brings the time), no disk, no goroutines and no
 // map order. Two States that received the same calls have the same bytes in every page. All state
-// is in records on pages (package page, docs/internals/state.md). Rebuild derives the indexes that
+// is in records on pages (package page, fsm/ledger/README.md). Rebuild derives the indexes that
 // lead from an id to its record.
 //
 // The caller does the locking: changing a State needs exclusive access, reading it needs shared

@@ -7,7 +7,7 @@ import (
 )
 
 // grantExtras are the terms of a grant that its own record has no room for. They never change. Only
-// a grant that has any has a record of them: docs/internals/state.md has the table.
+// a grant that has any has a record of them: fsm/ledger/README.md has the table.
 type grantExtras struct {
 	only CodeSet
 	// starts is the instant for which the grant was scheduled, and warn how long before its end an

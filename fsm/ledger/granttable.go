@@ -76,7 +76,7 @@ const (
 )
 
 // decode reads each number by itself, because getNumbers would take a tenth of a restart.
-// docs/internals/state.md has the table.
+// fsm/ledger/README.md has the table.
 func (g *grant) decode(rec []byte) {
 	rec = rec[:grantBytes]
 	g.amount, g.left, g.held = i64(rec[offGrantAmount:]), i64(rec[offGrantLeft:]), i64(rec[offGrantHeld:])

@@ -11,7 +11,7 @@ const (
 	HoldExpired  HoldState = 4
 )
 
-// Layout of a hold's record, which is holdBytes long. docs/internals/state.md has the table. A free
+// Layout of a hold's record, which is holdBytes long. fsm/ledger/README.md has the table. A free
 // record is zero except for its index.
 const (
 	offHoldCreated = 32

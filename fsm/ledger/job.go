@@ -23,7 +23,7 @@ import (
 //  4. An operation that takes effect leaves a note for rivals that would not find it (noteJobs).
 //
 // For example, a step has booked 3.00 under sms-1/part1. A charge of 5.00 for sms-1 then moves
-// nothing, and answers that 2.00 is uncharged. docs/internals/charge.md has all such meetings.
+// nothing, and answers that 2.00 is uncharged. fsm/ledger/charge.md has all such meetings.
 //
 // Points 3 and 4 decide the state's bytes, so old logs need them to replay.
 

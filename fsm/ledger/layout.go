@@ -9,7 +9,7 @@ import (
 )
 
 // Tables of a State. Their ids are part of every stored page, so never change or reuse them. 6 is
-// reserved for future kinds of records. docs/internals/state.md describes the records.
+// reserved for future kinds of records. fsm/ledger/README.md describes the records.
 const (
 	tableMeta          = 0
 	tableSettings      = 1

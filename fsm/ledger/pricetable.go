@@ -1,7 +1,7 @@
 package ledger
 
 // price is the decoded record of what was paid for a grant, or is paid for each period of an
-// allowance. price.go explains it, and docs/internals/state.md has the table.
+// allowance. price.go explains it, and fsm/ledger/README.md has the table.
 type price struct {
 	money
 	of priceOwner

@@ -5,7 +5,7 @@ import "github.com/ballastdb/ballast/fsm/format"
 // This file decides how much money goes back when credit is revoked.
 
 // returns is what changes of plan and refunds have done to a grant. Few grants have such a record:
-// docs/internals/state.md has the table.
+// fsm/ledger/README.md has the table.
 type returns struct {
 	// taken and money are what changes of plan took back.
 	taken, money int64

@@ -8,7 +8,7 @@ import (
 )
 
 // encodeSettings writes the settings record, which is settingsBytes long: see
-// docs/internals/state.md.
+// fsm/ledger/README.md.
 func encodeSettings(rec []byte, s Settings) {
 	binary.LittleEndian.PutUint64(rec[8:], uint64(s.IDWindow))
 	binary.LittleEndian.PutUint64(rec[16:], s.IDBudgetBytes)

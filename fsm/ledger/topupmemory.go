@@ -8,7 +8,7 @@ import (
 )
 
 // topUpMemory is what a policy remembers from cluster version 13 on, whatever its terms are. Each
-// list has its newest item first, and ends in zeros. docs/internals/state.md has the table.
+// list has its newest item first, and ends in zeros. fsm/ledger/README.md has the table.
 type topUpMemory struct {
 	// pausedAt is the log time at which the present pause began; 0: not known, or no pause.
 	pausedAt int64

@@ -10,7 +10,7 @@ import (
 )
 
 // topUpPolicy is an account's top-up policy, with the state of its top-ups. Its record is
-// policyBytes long. docs/internals/state.md has the table.
+// policyBytes long. fsm/ledger/README.md has the table.
 type topUpPolicy struct {
 	account, source      uint32 // slots
 	threshold            int64

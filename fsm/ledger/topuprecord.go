@@ -15,7 +15,7 @@ const (
 	TopUpCancelled TopUpState = 4
 )
 
-// Layout of a top-up's record, which is topUpBytes long. docs/internals/state.md has the table. A
+// Layout of a top-up's record, which is topUpBytes long. fsm/ledger/README.md has the table. A
 // free record is zero except for its index.
 const (
 	offTopUpFlags   = 77

@@ -18,7 +18,7 @@ import (
 // Floor and debt limit bind the plain balance less its holds, so the end of a grant never takes an
 // account beyond them.
 
-// wallet is a decoded wallet record. docs/internals/state.md has the table.
+// wallet is a decoded wallet record. fsm/ledger/README.md has the table.
 type wallet struct {
 	account   uint32
 	debtLimit int64

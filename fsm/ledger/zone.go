@@ -13,7 +13,7 @@ const (
 	maxZones = 4096
 )
 
-// zoneTable holds the zones that operations have named. docs/internals/state.md has the layout.
+// zoneTable holds the zones that operations have named. fsm/ledger/README.md has the layout.
 type zoneTable struct {
 	table  *page.Table
 	zones  []*Zone // by slot; a Zone is replaced, never changed

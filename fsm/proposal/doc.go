@@ -5,7 +5,7 @@
 //
 // It is hand-coded, because every start decodes a whole log, and every member writes every byte of
 // it. A value has exactly one encoding, so a decoded proposal encodes to the same bytes again.
-// docs/internals/proposal.md has the tables.
+// fsm/proposal/README.md has the tables.
 //
 // A proposal is applied completely or not at all. A proposal that cannot be decoded is never
 // skipped: a member that skipped an unknown kind of a later version would from then on have another

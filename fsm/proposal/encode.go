@@ -8,7 +8,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/format"
 )
 
-// Layout of the header: see docs/internals/proposal.md. All numbers are little-endian.
+// Layout of the header: see fsm/proposal/README.md. All numbers are little-endian.
 const (
 	magic0, magic1 = 'B', 'P'
 

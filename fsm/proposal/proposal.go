@@ -44,7 +44,7 @@ const (
 	KindAcceptLoss Kind = 26
 )
 
-// String returns the kind's name as used in docs/internals/proposal.md.
+// String returns the kind's name as used in fsm/proposal/README.md.
 func (k Kind) String() string {
 	switch k {
 	case KindOperations:
@@ -98,7 +98,7 @@ func (k Kind) String() string {
 // FormatVersion is the newest format version. This package reads all of them, and writes the one
 // that has the number of the cluster version. Version 2 adds longer texts, the results of the
 // leader's search of history, and the rounding unit of top-ups. Version 3 adds the fields that
-// docs/internals/proposal.md marks with it. Version 4 names the callers of operations. Version 5
+// fsm/proposal/README.md marks with it. Version 4 names the callers of operations. Version 5
 // adds refunds, version 6 opening balances, version 7 merges and labels, version 8 the ends of
 // holds, version 10 charges, version 11 suspensions, version 12 grants that are opening
 // balances, version 13 the terms of safe defaults, and version 14 further terms. A cluster version

@@ -10,5 +10,5 @@
 // (references.go).
 //
 // Past balances are the present ones less what came later, so a period needs no entry from before
-// it. docs/internals/sums.md has the design and the file format.
+// it. fsm/sums/README.md has the design and the file format.
 package sums

@@ -14,7 +14,7 @@ import (
 )
 
 // A summary has the records of a range of entries, sorted by account and cut into pieces. Pages
-// list the pieces, and a directory lists the pages. docs/internals/sums.md has the layout.
+// list the pieces, and a directory lists the pages. fsm/sums/README.md has the layout.
 const (
 	summaryMagic   = "BALLASTU"
 	summaryVersion = 4

@@ -111,7 +111,7 @@ func TestNoGlobalLoggersAndNoExitOutsideMain(t *testing.T) {
 	})
 }
 
-// TestTrapsOfRaftAreNotUsed: docs/internals/testing.md says what is wrong with each.
+// TestTrapsOfRaftAreNotUsed: tests/README.md says what is wrong with each.
 func TestTrapsOfRaftAreNotUsed(t *testing.T) {
 	eachFile(t, load(t), true, func(_ goPackage, fset *token.FileSet, file *ast.File) {
 		ast.Inspect(file, func(node ast.Node) bool {
@@ -122,7 +122,7 @@ func TestTrapsOfRaftAreNotUsed(t *testing.T) {
 			of, _ := s.X.(*ast.SelectorExpr) // as in n.raft.Restore
 			if s.Sel.Name == "RecoverCluster" || s.Sel.Name == "RestoreCommittedLogs" ||
 				s.Sel.Name == "Restore" && of != nil && strings.EqualFold(of.Sel.Name, "raft") {
-				t.Errorf("%s: %s of the raft library is a trap: see docs/internals/testing.md", fset.Position(node.Pos()), s.Sel.Name)
+				t.Errorf("%s: %s of the raft library is a trap: see tests/README.md", fset.Position(node.Pos()), s.Sel.Name)
 			}
 			return true
 		})

@@ -1,6 +1,6 @@
 // Package overload has the rule by which the leader and the Go client shed work: a late request
 // gives way if requests that are not late can use the whole capacity. So a burst, a slow disk and
-// an election shed nothing. docs/internals/overload.md describes all of load control.
+// an election shed nothing. internal/overload/README.md describes all of load control.
 package overload
 
 import (

@@ -49,5 +49,5 @@
 // n1 and n2 start again. The only member list that n1 knows to be committed lacks n2. But n1 does
 // not lead, so its answer cannot stop n2. The two elect a leader, which lists all three.
 //
-// docs/internals/census.md has the limits, and model_test.go checks the invariants.
+// server/census/README.md has the limits, and model_test.go checks the invariants.
 package census

@@ -3,7 +3,7 @@
 //
 // Only Init makes a data directory. Open never does: if the directory is missing, empty, half made,
 // foreign, damaged, incomplete or in use, Open returns a *RefusedError and changes nothing.
-// docs/internals/datadir.md describes the format.
+// server/datadir/README.md describes the format.
 package datadir
 
 import (

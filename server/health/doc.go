@@ -16,5 +16,5 @@
 //
 // The transport drops the appends of an unwell leader, and an unwell candidate's requests for
 // pre-votes. To raft that is a loss of messages, so a wrong verdict can cost an election but no
-// data. docs/internals/leadership.md has the rules.
+// data. server/leader/README.md has the rules.
 package health

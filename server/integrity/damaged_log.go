@@ -26,7 +26,7 @@ import (
 
 // A member with a damaged raft log does not start raft until it has everything again that it may
 // have promised. So it neither votes nor confirms an entry meanwhile, and its files stay as they
-// are, for `ballastd join-logs`. docs/internals/log.md says why these rules are enough:
+// are, for `ballastd join-logs`. server/logstore/README.md says why these rules are enough:
 //
 //   - Lost entries are replaced by a snapshot that covers them.
 //   - If it is not known where the log ended, all other voters must say where theirs end. The

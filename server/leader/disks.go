@@ -33,7 +33,7 @@ type DiskMonitorConfig struct {
 
 // DiskMonitor stops writes before the disks are full: it refuses them if no majority of the voters
 // has room. It asks the other voters at each check. Run is its only goroutine.
-// docs/internals/resources.md has the rules.
+// internal/resources/README.md has the rules.
 type DiskMonitor struct {
 	cfg DiskMonitorConfig
 

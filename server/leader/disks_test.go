@@ -27,7 +27,7 @@ func (p lowPeers) Progress(_ context.Context, m roster.Member) (cluster.Progress
 	return cluster.Progress{ID: raft.ServerID(m.ID), LowDisk: state.low}, nil
 }
 
-// TestRoom follows the table in docs/internals/resources.md: what the leader of three members
+// TestRoom follows the table in internal/resources/README.md: what the leader of three members
 // does, depending on their disks.
 func TestRoom(t *testing.T) {
 	const ample, low, tight, silent = "ample", "low", "tight", "silent"

@@ -12,6 +12,6 @@
 //	snapshot_checker.go   finds out whether it can read its snapshot
 //
 // In digests.go, every member compares its state with the others' at each checkpoint, whether it
-// leads or not. A member that the majority outvotes stops serving. docs/internals/repair.md
+// leads or not. A member that the majority outvotes stops serving. server/integrity/README.md
 // describes how it recovers.
 package leader

@@ -33,7 +33,7 @@ type HandoversConfig struct {
 }
 
 // Handovers makes all handovers that a leader decides on by itself. Run is its only goroutine.
-// docs/internals/leadership.md has the rules.
+// server/leader/README.md has the rules.
 type Handovers struct {
 	cfg   HandoversConfig
 	woken chan struct{}

@@ -33,7 +33,7 @@ type MemoryConfig struct {
 
 // Memory keeps the state small enough for the smallest voter. It first reduces the memory for
 // operation ids, then refuses new accounts and labels, and at last all operations that make the
-// state grow. docs/internals/resources.md has the rules. Only Room's goroutine uses it. A nil
+// state grow. internal/resources/README.md has the rules. Only Room's goroutine uses it. A nil
 // Memory does nothing.
 type Memory struct {
 	cfg MemoryConfig

@@ -4,7 +4,7 @@
 // It adds to raft-boltdb and raft-wal what raft needs on a disk that can fail. A vote is one
 // transaction. A delete never leaves a hole and never blocks the file for long. After the first
 // write error there are no more writes. A disk that hangs ends the process. Entries stay as long as
-// lagging members may need them. docs/internals/log.md describes how.
+// lagging members may need them. server/logstore/README.md describes how.
 //
 // In front of the Store, a Cache keeps the newest entries in memory, and an AsyncLogStore lets a
 // leader write at the same time as its followers. Reconcile makes the log fit the latest snapshot.

@@ -12,7 +12,7 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// These tests follow the table in docs/internals/charge.md.
+// These tests follow the table in fsm/ledger/charge.md.
 
 // meeting is a job on an account of its own, which has 10.00, with a step and a charge for it.
 type meeting struct {

@@ -10,7 +10,7 @@ import (
 
 // checkPartID refuses a new charge or overrun under an id such as JOB/part1. Histories have steps
 // with such ids, so its entry would count as the charge of JOB, which would then move nothing: see
-// docs/internals/charge.md. A restore may bring such an operation back.
+// fsm/ledger/charge.md. A restore may bring such an operation back.
 func (a *admission) checkPartID(i int, p *ballastv1.Operation, op *format.Operation) *outcome.Failure {
 	if a.version < format.Version14 || !op.Overruns() || !opid.IsPart(op.ID) || p.GetRestored() {
 		return nil

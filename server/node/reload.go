@@ -20,7 +20,7 @@ import (
 
 // This file lets a member without memory for two states take in the leader's snapshot. The member
 // stages the pages on disk, stops, frees its state, and loads the snapshot in its next run.
-// docs/internals/snapshots.md says why that is as safe as a restart.
+// snapshots/README.md says why that is as safe as a restart.
 
 // errReload ends a run, so that the next one loads the staged snapshot.
 var errReload = errors.New("stopped to load the leader's snapshot")

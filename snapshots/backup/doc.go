@@ -1,5 +1,5 @@
 // Package backup defines the format of a backup: one stream with a snapshot's pages, the journal up
-// to it, and checksums that show that it is complete. docs/internals/backup.md has the tables and
+// to it, and checksums that show that it is complete. snapshots/backup/README.md has the tables and
 // the reasons.
 //
 // The package knows only frames and their checksums. Package snapshots/backup/content knows what is

@@ -103,7 +103,7 @@ func (u *upgrade) fillSegment() {
 	}
 }
 
-// firstSegmentCompressed checks the format version in the header: see docs/internals/journal.md.
+// firstSegmentCompressed checks the format version in the header: see fsm/journal/README.md.
 func firstSegmentCompressed(m *testcluster.Member) error {
 	file, err := os.Open(filepath.Join(m.DataDir(), "journal", fmt.Sprintf("%020d.journal", 1)))
 	if err != nil {

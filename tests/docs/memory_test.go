@@ -10,13 +10,13 @@ import (
 
 // The table of kinds decides what is refused while memory is low, and three pages repeat it.
 func TestPagesListWhatLowMemoryRefuses(t *testing.T) {
-	for _, page := range []string{"runbooks/memory-low.md", "reference/results.md", "internals/resources.md"} {
-		text, err := os.ReadFile("../../docs/" + page)
+	for _, page := range []string{"docs/runbooks/memory-low.md", "docs/reference/results.md", "internal/resources/README.md"} {
+		text, err := os.ReadFile("../../" + page)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if !strings.Contains(strings.Join(strings.Fields(string(text)), " "), format.WhatGrows()) {
-			t.Errorf("docs/%s lacks the list %q", page, format.WhatGrows())
+			t.Errorf("%s lacks the list %q", page, format.WhatGrows())
 		}
 	}
 }

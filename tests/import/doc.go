@@ -2,5 +2,5 @@
 // its leader while a real bank's transactions are imported. In another, it loses its majority.
 //
 // The bank's data is not part of the project. Without it that test is skipped: see
-// docs/internals/testing.md.
+// tests/README.md.
 package importtest

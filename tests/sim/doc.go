@@ -1,6 +1,6 @@
 // Package sim runs whole members, their callers and the programs beside them in virtual time, on a
 // simulated network and simulated disks. A seed chooses a story of faults, and the simulator checks
-// Ballast's promises. docs/internals/testing.md says how to use it, and what it cannot see.
+// Ballast's promises. tests/README.md says how to use it, and what it cannot see.
 //
 //	story.go                        draws a story from a seed; play.go plays it
 //	faults.go events.go disaster.go what can happen; endless.go has what does not heal

@@ -51,7 +51,7 @@ func playRepeatedly(t *testing.T, times int, play func() outcome) outcome {
 		before := o
 		o = play()
 		if difference := firstDifference(string(before.timeline), string(o.timeline)); difference != "" && repeatable() {
-			t.Errorf("runs %d and %d differ, so something depends on the real machine (see docs/internals/testing.md): %s", run-1, run, difference)
+			t.Errorf("runs %d and %d differ, so something depends on the real machine (see tests/README.md): %s", run-1, run, difference)
 			break
 		}
 	}

@@ -1,5 +1,5 @@
 // Bankdata makes the files for the tests with a real bank's transactions, from the file trans.asc
-// of the PKDD'99 financial data set. docs/internals/testing.md says where that file is published.
+// of the PKDD'99 financial data set. tests/README.md says where that file is published.
 //
 //	go run ./tools/bankdata trans.asc DIR
 package main

@@ -56,7 +56,7 @@ func find(tree fs.FS) (rows []row, err error) {
 		delete(untested, r.Guard)
 	}
 	if names := slices.Sorted(maps.Keys(untested)); len(names) > 0 {
-		return nil, fmt.Errorf("no test names the guards %q: see docs/internals/testing.md", names)
+		return nil, fmt.Errorf("no test names the guards %q: see tests/README.md", names)
 	}
 	return rows, nil
 }

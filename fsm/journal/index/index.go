@@ -1,5 +1,5 @@
 // Package index finds journal entries by key: an operation's id or a reference.
-// docs/internals/index.md describes the design.
+// fsm/journal/index/README.md describes the design.
 package index
 
 import (

@@ -21,7 +21,7 @@ import (
 // Keys are spread evenly, so the first bits of a key are its block's number, and a block has 24 to
 // 48 keys. A block holds a filter for its keys and the place of its records. Looking up an absent
 // key therefore reads one block, and the page cache holds many blocks. Everything is checked when
-// it is read, because a lost part of a run would make a used id look new. docs/internals/index.md
+// it is read, because a lost part of a run would make a used id look new. README.md
 // has the tables.
 const (
 	magic         = "BALLASTI"

@@ -1,5 +1,5 @@
 // Package bankdata finds the transactions of a real bank, which are not part of the repository.
-// docs/internals/testing.md says where they come from.
+// tests/README.md says where they come from.
 package bankdata
 
 import (
@@ -19,7 +19,7 @@ func Dir(t testing.TB) string {
 	long.Test(t)
 	dir := os.Getenv(variable)
 	if dir == "" {
-		t.Skipf("set %s to the directory with the bank's transactions: see docs/internals/testing.md", variable)
+		t.Skipf("set %s to the directory with the bank's transactions: see tests/README.md", variable)
 	}
 	for _, name := range []string{"transactions.csv", "final_balances.csv"} {
 		if _, err := os.Stat(filepath.Join(dir, name)); err != nil {

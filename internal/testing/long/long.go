@@ -1,5 +1,5 @@
 // Package long marks the tests that `make test` leaves to `make test-all`. `go test -short` skips
-// them too. docs/internals/testing.md describes the tiers.
+// them too. tests/README.md describes the tiers.
 package long
 
 import (

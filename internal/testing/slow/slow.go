@@ -1,5 +1,5 @@
 // Package slow marks the tests of the slow tier, which `make test-slow` and the nightly workflow
-// run. docs/internals/testing.md describes the tiers.
+// run. tests/README.md describes the tiers.
 package slow
 
 import (

@@ -1,5 +1,5 @@
 // Package repair finds damage before the damaged data is needed, and repairs it from other members.
-// docs/internals/repair.md describes the design. The package does not depend on raft's log or on
+// server/integrity/README.md describes the design. The package does not depend on raft's log or on
 // accounting. It reaches what it works on through small interfaces.
 package repair
 

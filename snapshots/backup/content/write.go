@@ -1,6 +1,6 @@
 // Package content reads and writes the contents of a backup. It writes one from a member's newest
 // snapshot and journal, verifies one, and creates a new member's snapshot and journal from one.
-// docs/internals/backup.md describes the format.
+// snapshots/backup/README.md describes the format.
 package content
 
 import (

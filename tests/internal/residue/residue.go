@@ -43,7 +43,7 @@ func FilesWith(t *testing.T, dir string, values ...string) (files string) {
 }
 
 // unpacked returns all blocks of a pack, also those that no manifest names. It follows
-// docs/internals/snapshots.md, and finds the end of each block by its checksum.
+// snapshots/README.md, and finds the end of each block by its checksum.
 func unpacked(pack []byte) (pages []byte) {
 	table := crc32.MakeTable(crc32.Castagnoli)
 	var sum uint32

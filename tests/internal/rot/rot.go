@@ -1,6 +1,6 @@
 // Package rot damages the snapshots, journals and raft logs of all members of a cluster, and leaves
 // one good copy of each page, block and entry. It reads the files by their description in
-// docs/internals, so it works on those of older releases too.
+// the design notes, so it works on those of older releases too.
 package rot
 
 import (

@@ -150,8 +150,7 @@ export default defineConfig({
         detailedView: true,
         miniSearch: {
           searchOptions: {
-            boostDocument: (id: string, _term: string, section?: Record<string, unknown>): number => {
-              if (id.includes("/internals/")) return 0.2; // most readers look for how to use a thing, not for its format
+            boostDocument: (_id: string, _term: string, section?: Record<string, unknown>): number => {
               return Array.isArray(section?.titles) && section.titles.length === 0 ? 2 : 1; // a page's top has no titles above it
             },
           },

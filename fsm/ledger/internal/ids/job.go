@@ -7,7 +7,7 @@ import (
 )
 
 // This file has what differs for the id of a charge. Its caller may be unable to choose that id,
-// and jobs that were booked in steps use it too: see docs/internals/charge.md.
+// and jobs that were booked in steps use it too: see fsm/ledger/charge.md.
 
 // Applied returns the kind and the entry of the operation that took effect under an id, or zeros if
 // none is remembered.

@@ -5,7 +5,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/page"
 )
 
-// Sizes of records in bytes, including the leading index. docs/internals/state.md describes them.
+// Sizes of records in bytes, including the leading index. fsm/ledger/README.md describes them.
 const (
 	RecordBytes  = 80 // in Tables.Done and Tables.Refused
 	QueueBytes   = 32
