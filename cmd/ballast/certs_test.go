@@ -100,9 +100,9 @@ func TestCertificatesThatAreNotMade(t *testing.T) {
 		code int
 		says string
 	}{
-		{"no such role", []string{"--client", "x", "--role", "root"}, cli.ExitUsage, "reader, charger, writer, operator or archiver"},
-		{"a client that is a member", []string{"--client", "x", "--role", "member"}, cli.ExitUsage, "reader, charger, writer, operator or archiver"},
-		{"a client without a role", []string{"--client", "x"}, cli.ExitUsage, "reader, charger, writer, operator or archiver"},
+		{"no such role", []string{"--client", "x", "--role", "root"}, cli.ExitUsage, "reader, charger, writer, operator, worker or archiver"},
+		{"a client that is a member", []string{"--client", "x", "--role", "member"}, cli.ExitUsage, "reader, charger, writer, operator, worker or archiver"},
+		{"a client without a role", []string{"--client", "x"}, cli.ExitUsage, "reader, charger, writer, operator, worker or archiver"},
 		{"a client with a host", []string{"--client", "x", "--role", "reader", "--host", "h"}, cli.ExitUsage, "certificate has a host"},
 		{"a member without a host", []string{"--member", "x"}, cli.ExitUsage, "--host is missing"},
 		{"a member with a role", []string{"--member", "x", "--host", "h", "--role", "reader"}, cli.ExitUsage, "only clients have a role"},

@@ -5,7 +5,7 @@
 // The identity is in the certificate, as its only URI with the scheme "ballast":
 //
 //	ballast://<cluster UUID>/member/<name>
-//	ballast://<cluster UUID>/<reader|charger|writer|operator|archiver>/<name>
+//	ballast://<cluster UUID>/<reader|charger|writer|operator|worker|archiver>/<name>
 //
 // Which role may make which call is decided in server/access. docs/operating/security.md is the
 // guide for operators.

@@ -9,7 +9,7 @@ import (
 )
 
 func TestIdentityIsReadBackFromItsURI(t *testing.T) {
-	for _, role := range []Role{Reader, Writer, Operator, Member} {
+	for _, role := range []Role{Reader, Writer, Operator, Member, Worker} {
 		want := Identity{Cluster: uuid.New(), Role: role, Name: "a.b_c-1"}
 		other, err := url.Parse("https://example.com/")
 		if err != nil {
@@ -45,8 +45,11 @@ func FuzzParseURI(f *testing.F) {
 }
 
 func TestRolesInclude(t *testing.T) {
-	all := []Role{NoRole, Reader, Writer, Operator, Member}
-	want := map[Role]string{NoRole: "", Reader: "reader", Writer: "reader writer", Operator: "reader writer operator", Member: "member"}
+	all := []Role{NoRole, Reader, Writer, Operator, Member, Archiver, Charger, Worker}
+	want := map[Role]string{
+		NoRole: "", Reader: "reader", Writer: "reader writer", Operator: "reader writer operator archiver worker", Member: "member",
+		Archiver: "archiver", Charger: "charger", Worker: "reader archiver worker",
+	}
 	for _, have := range all {
 		var may []string
 		for _, least := range all {

@@ -1,7 +1,7 @@
 // Package access decides which callers may make which call. It has one table with a rule for every
 // call that a member answers, and a check that gRPC runs before it reads a message. A second table
-// has the kinds of operations that chargers and staff may submit. Whether a token may use the
-// ledgers that a message concerns is checked by money.Limits.
+// has the kinds of operations that chargers, staff and workers may submit. Whether a token may use
+// the ledgers that a message concerns is checked by money.Limits.
 package access
 
 import (
@@ -38,6 +38,8 @@ type Rule struct {
 	Archivers bool
 	// Chargers are allowed as well.
 	Chargers bool
+	// Workers are allowed as well, because they lease and settle top-ups.
+	Workers bool
 	// Console: the console makes this call. The token of a session may make no other.
 	Console bool
 	// Looks: the call needs an operator but changes nothing, so it is not audited.
@@ -55,9 +57,10 @@ func (r Rule) Audited() bool { return r.Least == tlsauth.Operator && !r.Looks }
 // Allows reports whether callers with the role may make the call.
 func (r Rule) Allows(role tlsauth.Role) bool {
 	asMember := r.Members && role == tlsauth.Member
-	asArchiver := r.Archivers && role == tlsauth.Archiver
+	asArchiver := r.Archivers && role.Includes(tlsauth.Archiver)
 	asCharger := r.Chargers && role == tlsauth.Charger
-	return r.Public || role.Includes(r.Least) || asMember || asArchiver || asCharger
+	asWorker := r.Workers && role == tlsauth.Worker
+	return r.Public || role.Includes(r.Least) || asMember || asArchiver || asCharger || asWorker
 }
 
 // Table maps a call's full gRPC name to its rule. It has every call that a member answers.
@@ -103,6 +106,9 @@ type Guard struct {
 	// Withdrawn returns an error if an identity is withdrawn. It is asked about the callers of
 	// forwarded calls. Set it before the guard is used. May be nil.
 	Withdrawn func(tlsauth.Identity) error
+	// AdmitWorker returns an error if the role worker is not in use yet. Set it before the guard is
+	// used. May be nil.
+	AdmitWorker func() error
 	// Audit records each call that a caller's role does not allow. It must not block. Set it
 	// before the guard is used. May be nil.
 	Audit func(ctx context.Context, method string, why error)
@@ -184,6 +190,7 @@ func (g *Guard) check(ctx context.Context, info *tap.Info) (_ context.Context, e
 	err = g.table.Check(info.FullMethodName, caller, refused)
 	switch {
 	case err == nil:
+		err = g.admitRole(info.FullMethodName, caller.Role)
 	case refused != nil: // the handshake has logged it
 		cause, name := callfailures.Of(refused, callfailures.Handshake)
 		g.count(ctx, cause, name)
@@ -191,6 +198,15 @@ func (g *Guard) check(ctx context.Context, info *tap.Info) (_ context.Context, e
 		g.denyRole(ctx, info.FullMethodName, err)
 	}
 	return ctx, err
+}
+
+// admitRole refuses a worker before its role is in use. The worker may still find the members, so
+// that it gets this refusal and does not take the cluster for unreachable.
+func (g *Guard) admitRole(method string, role tlsauth.Role) error {
+	if role != tlsauth.Worker || g.AdmitWorker == nil || g.table[method].Public || method == ballastv1.OperatorService_Status_FullMethodName {
+		return nil
+	}
+	return g.AdmitWorker()
 }
 
 // isWithdrawn reports whether a connection has a withdrawn certificate. No token makes up for that.

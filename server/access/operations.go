@@ -18,6 +18,8 @@ const (
 	Charges
 	// Actions is for the token of a console session.
 	Actions
+	// TopUps is for the role worker.
+	TopUps
 )
 
 // Books tells what the rules need to know beside the operation.
@@ -29,7 +31,7 @@ type Books interface {
 type condition func(*format.Operation, Books) bool
 
 // operations decides for every door. A kind that has no condition for a scope is denied to it.
-var operations = [256][Actions + 1]condition{
+var operations = [256][TopUps + 1]condition{
 	format.KindDebit:        {Charges: always},
 	format.KindBoundedDebit: {Charges: always},
 	format.KindUpTo:         {Charges: paysNoCustomer},
@@ -43,6 +45,8 @@ var operations = [256][Actions + 1]condition{
 	format.KindGrant:        {Actions: isGoodwill},
 	format.KindWriteOff:     {Actions: always},
 	format.KindSetFrozen:    {Actions: freezesCharges},
+	format.KindLeaseTopUp:   {TopUps: always},
+	format.KindSettleTopUp:  {TopUps: namesLease},
 }
 
 func always(*format.Operation, Books) bool { return true }
@@ -81,6 +85,9 @@ func freezesCharges(op *format.Operation, _ Books) bool {
 	return !op.FrozenCredits && !op.NamesStandby() && !op.IsAppliedElsewhere()
 }
 
+// namesLease excludes a settlement without a lease, which is a person's decision.
+func namesLease(op *format.Operation, _ Books) bool { return op.GetTopUp().Lease != 0 }
+
 // ScopeOf returns the scope of a caller whom Rules allow to submit.
 func ScopeOf(ctx context.Context) Scope {
 	caller, err := tlsauth.FromContext(ctx)
@@ -89,6 +96,8 @@ func ScopeOf(ctx context.Context) Scope {
 		return Everything
 	case caller.Role == tlsauth.Charger:
 		return Charges
+	case caller.Role == tlsauth.Worker:
+		return TopUps
 	case caller.Session:
 		return Actions
 	}
@@ -115,6 +124,9 @@ const LabelsDenial = "a charger may not read labels, select by them or test them
 
 // Denial tells a caller why an operation is not allowed, and what to do.
 func (s Scope) Denial() string {
+	if s == TopUps {
+		return "this needs the role writer. A worker may only lease top-ups, and settle them under a lease: use another certificate"
+	}
 	if s == Actions {
 		return "a console session may only reverse a charge by its sequence number, give goodwill credit, write off debt, " +
 			"release a hold, and suspend, freeze or unfreeze an account: use a token with the role writer (ballast token create)"

@@ -18,6 +18,8 @@ func Rules() Table {
 		operator = Rule{Least: tlsauth.Operator}
 		// submit: operations.go says which operations chargers and staff may send.
 		submit = Rule{Least: tlsauth.Writer, Chargers: true, Console: true}
+		// settle: as submit, and operations.go says which operations workers may send.
+		settle = Rule{Least: tlsauth.Writer, Chargers: true, Console: true, Workers: true}
 		// Reads that chargers need, that the console needs, and that both need.
 		charger = Rule{Least: tlsauth.Reader, Chargers: true}
 		console = Rule{Least: tlsauth.Reader, Console: true}
@@ -33,8 +35,8 @@ func Rules() Table {
 		archiver = Rule{Least: tlsauth.Archiver, Copies: true}
 	)
 	return Table{
-		ballastv1.MoneyService_Submit_FullMethodName:         submit,
-		ballastv1.MoneyService_SubmitStream_FullMethodName:   submit,
+		ballastv1.MoneyService_Submit_FullMethodName:         settle,
+		ballastv1.MoneyService_SubmitStream_FullMethodName:   settle,
 		ballastv1.MoneyService_GetAccounts_FullMethodName:    lookup,
 		ballastv1.MoneyService_ListAccounts_FullMethodName:   lookup,
 		ballastv1.MoneyService_GetStatement_FullMethodName:   lookup,
@@ -42,7 +44,7 @@ func Rules() Table {
 		ballastv1.MoneyService_ListLedgers_FullMethodName:    lookup,
 		ballastv1.MoneyService_GetHold_FullMethodName:        lookup,
 		ballastv1.MoneyService_ListHolds_FullMethodName:      lookup,
-		ballastv1.MoneyService_LeaseTopUps_FullMethodName:    writer,
+		ballastv1.MoneyService_LeaseTopUps_FullMethodName:    {Least: tlsauth.Writer, Workers: true},
 		ballastv1.MoneyService_GetTopUp_FullMethodName:       console,
 		ballastv1.MoneyService_ListTopUps_FullMethodName:     reader,
 		ballastv1.MoneyService_GetTopUpPolicy_FullMethodName: console,

@@ -17,13 +17,15 @@ import (
 	"github.com/ballastdb/ballast/server/outcome"
 )
 
-// TokenCheck checks callers' tokens against this member's state.
+// TokenCheck checks callers' tokens, and the role worker, against this member's state.
 type TokenCheck struct {
 	Cluster uuid.UUID
 	// Started reports whether the member is up. Until then, the other functions are not called.
 	Started func() bool
 	// Token returns the token that has a secret with this hash.
 	Token func(hash [32]byte) (tokens.Token, bool)
+	// ClusterVersion returns the cluster version in this member's state.
+	ClusterVersion func() uint32
 	// Uninformed returns why this member may not know which tokens are valid, or "".
 	Uninformed func() string
 	// Leader returns the leader that this member knows, or nil.

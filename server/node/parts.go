@@ -37,7 +37,9 @@ func (n *node) openTokens() error {
 		Token:      func(hash [32]byte) (tokens.Token, bool) { return n.machine.Token(hash) },
 		Leader:     func() *ballastv1.LeaderHint { return cluster.LeaderHint(n.raft, n.machine)() },
 		Uninformed: n.monitoring.uninformed, Watch: &n.monitoring.tokens, Clock: n.timeOfDay,
+		ClusterVersion: func() uint32 { return n.machine.ClusterVersion() },
 	}
+	n.security.Guard.AdmitWorker = n.parts.tokens.AdmitWorker
 	return n.secure(n.dir.Identity(), n.parts.tokens.Bearer)
 }
 

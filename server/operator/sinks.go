@@ -3,7 +3,6 @@ package operator
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -15,7 +14,6 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/proposal"
 	"github.com/ballastdb/ballast/fsm/sinks"
-	"github.com/ballastdb/ballast/internal/tlsauth"
 	"github.com/ballastdb/ballast/internal/wait"
 	"github.com/ballastdb/ballast/internal/workerkind"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -210,33 +208,6 @@ func (s *Sinks) change(ctx context.Context, do func(context.Context) error) erro
 	}
 	if err := do(ctx); err != nil {
 		return outcome.WithLeader(err, o.leader)
-	}
-	return nil
-}
-
-// authorize returns an error unless the caller may replace stored by wanted. It fills in the owner
-// if the request has none.
-func (s *Sinks) authorize(ctx context.Context, stored, wanted *sinks.Sink) error {
-	caller, anonymous := tlsauth.FromContext(ctx)
-	isOperator := anonymous != nil || caller.Role.Includes(tlsauth.Operator) // only a cluster without TLS has anonymous callers
-	owner := stored.Owner
-	if stored.Revision == 0 {
-		owner = caller.Name
-	}
-	wanted.Owner = cmp.Or(wanted.Owner, owner)
-	if !isOperator && (owner != caller.Name || wanted.Owner != owner) {
-		return outcome.NotDone(codes.PermissionDenied, fmt.Sprintf("the sink %s belongs to %q: choose another name, "+
-			"or ask an operator to run ballast sink set %[1]s --owner %[3]s", wanted.Name, owner, caller.Name))
-	}
-	if stored.Revision != 0 {
-		return nil
-	}
-	all := s.store.Sinks()
-	if len(all) >= sinks.MaxSinks {
-		return outcome.Precondition("the cluster has %d sinks, which is its limit: delete one first (ballast sink list)", len(all))
-	}
-	if owned := slices.DeleteFunc(all, func(o sinks.Sink) bool { return o.Owner != owner }); !isOperator && len(owned) >= maxOwnedSinks {
-		return outcome.Precondition("%s has %d sinks, which is the limit for one caller: delete one first (ballast sink list)", owner, len(owned))
 	}
 	return nil
 }

@@ -64,7 +64,7 @@ const maxTokenLedgers = 8
 // CreateToken implements ballastv1.TokenServiceServer.
 func (t *Tokens) CreateToken(ctx context.Context, r *ballastv1.CreateTokenRequest) (*ballastv1.CreateTokenResponse, error) {
 	role, err := tlsauth.ParseRole(r.GetRole())
-	if err != nil || role == tlsauth.Member || role == tlsauth.Archiver {
+	if err != nil || role == tlsauth.Member || role == tlsauth.Archiver || role == tlsauth.Worker {
 		return nil, outcome.Invalid("role: want reader, charger, writer or operator, found %q", outcome.Clip(r.GetRole()))
 	}
 	if err := tlsauth.CheckName(r.GetName()); err != nil {

@@ -99,8 +99,8 @@ func checkReport(ctx context.Context, r *ballastv1.ReportWorkerRequest) error {
 			return err
 		}
 	}
-	if caller, anonymous := tlsauth.FromContext(ctx); anonymous == nil && !caller.Role.Includes(kind.Role) {
-		return outcome.NotDone(codes.PermissionDenied, fmt.Sprintf("a worker of the kind %s needs the role %s", r.GetKind(), kind.Role))
+	if caller, anonymous := tlsauth.FromContext(ctx); anonymous == nil && caller.Role != tlsauth.Worker && !caller.Role.Includes(kind.Role) {
+		return outcome.NotDone(codes.PermissionDenied, fmt.Sprintf("a worker of the kind %s needs the role %s or worker", r.GetKind(), kind.Role))
 	}
 	if most := workerkind.MaxName(r.GetKind()); r.GetName() == "" || len(r.GetName()) > most {
 		return outcome.Invalid("name: want 1 to %d bytes, found %d", most, len(r.GetName()))

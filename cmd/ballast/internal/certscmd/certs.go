@@ -229,7 +229,7 @@ func newCertsIssueCommand(a *cli.App) *cobra.Command {
 		Short: "Issue a certificate for a member or a client",
 		Long: "Issue a certificate and its key. A member's certificate names the hosts at which others reach it. A client's has a " +
 			"role: reader (balances, statements, status), writer (also moves money), operator (also changes the cluster), " +
-			"charger (only charges and refunds) or archiver (only for the archiver).",
+			"charger (only charges and refunds), worker (for ballast workers run) or archiver (only for the archiver).",
 		Example: "  ballast certs issue --ca-dir ca --out node-1 --member node-1 --host 10.0.0.1\n" +
 			"  ballast certs issue --ca-dir ca --out billing --client billing --role writer",
 		Args: cli.Args(),
@@ -247,7 +247,7 @@ func newCertsIssueCommand(a *cli.App) *cobra.Command {
 	flags.StringVar(&f.member, "member", "", "`name` of the member")
 	flags.StringArrayVar(&f.hosts, "host", nil, "`host` name or IP address of the member; can be repeated")
 	flags.StringVar(&f.client, "client", "", "`name` of the client, for logs")
-	flags.StringVar(&f.role, "role", "", "`role` of the client: reader, charger, writer, operator or archiver")
+	flags.StringVar(&f.role, "role", "", "`role` of the client: reader, charger, writer, operator, worker or archiver")
 	cli.DaysVar(flags, &f.life, int(pki.DefaultLife/day), "how many days it is valid")
 	return cmd
 }
@@ -275,7 +275,7 @@ func (f issueFlags) request() (r pki.Request, err error) {
 	if f.client != "" {
 		role, err := tlsauth.ParseRole(f.role)
 		if err != nil || role == tlsauth.Member {
-			return r, cli.Usagef("--role %q: expected reader, charger, writer, operator or archiver", f.role)
+			return r, cli.Usagef("--role %q: expected reader, charger, writer, operator, worker or archiver", f.role)
 		}
 		r.Identity = tlsauth.Identity{Role: role, Name: f.client}
 	}

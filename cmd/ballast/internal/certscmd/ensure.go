@@ -127,7 +127,7 @@ func (f ensureFlags) requests() (requests []pki.Request, err error) {
 		name, word, _ := strings.Cut(client, "=")
 		role, err := tlsauth.ParseRole(word)
 		if err != nil || role == tlsauth.Member {
-			return nil, cli.Usagef("--client %q: expected NAME=ROLE, with the role reader, charger, writer, operator or archiver", client)
+			return nil, cli.Usagef("--client %q: expected NAME=ROLE, with the role reader, charger, writer, operator, worker or archiver", client)
 		}
 		requests = append(requests, pki.Request{Identity: tlsauth.Identity{Role: role, Name: name}, Life: life})
 	}

@@ -243,7 +243,7 @@ func newSinkSetCommand(a *cli.App) *cobra.Command {
 		return nil
 	})
 	cmd.Flags().Uint64Var(&after, "after", 0, "continue after this `entry`")
-	cmd.Flags().StringVar(&owner, "owner", "", "`name` of a certificate, or token:NAME; needs an operator")
+	cmd.Flags().StringVar(&owner, "owner", "", "`name` of a certificate, token:NAME or role:worker; needs an operator")
 	return cmd
 }
 
