@@ -71,7 +71,7 @@ func TestPHPRedisLearnsOfARefusal(t *testing.T) {
 	if out, err := exec.CommandContext(t.Context(), "php", "-r", "new Redis();").CombinedOutput(); err != nil {
 		t.Skipf("phpredis is not installed (Debian: php-cli php-redis): %v %s", err, out)
 	}
-	guide, err := os.ReadFile("../../docs/guides/redis.md")
+	guide, err := os.ReadFile("../../docs/guides/redis-clients.md")
 	must(t, err)
 	_, shown, _ := strings.Cut(string(guide), "```php\n")
 	shown, _, _ = strings.Cut(shown, "```")

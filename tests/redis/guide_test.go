@@ -21,7 +21,7 @@ import (
 // go-redis would log every connection that fails.
 func init() { logging.Disable() }
 
-var guide = flag.String("guide", "../../docs/guides/redis.md", "the guide whose connections and limits are used")
+var guide = flag.String("guide", "../../docs/guides/redis-clients.md", "the guide whose connections and limits are used")
 
 // guideClients are the libraries for which the guide prints a connection.
 var guideClients = []string{"ioredis", "node-redis", "redis-py", "go-redis"}

@@ -23,7 +23,7 @@ var (
 	guidePythonCaller string
 )
 
-const guide = "docs/guides/redis.md"
+const guide = "docs/guides/redis-clients.md"
 
 // guideBlocks returns the first block of code below each heading of a checkout's guide.
 func guideBlocks(checkout string, headings ...string) (string, error) {
