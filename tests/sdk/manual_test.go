@@ -62,7 +62,7 @@ ignore_missing_imports = true
 [mypy-openai.*]
 follow_imports = skip
 # redis-py's Sentinel and execute_command have no types.
-[mypy-docs_guides_redis_md.*,docs_guides_redis_move_md.*]
+[mypy-docs_guides_redis_clients_md.*,docs_guides_redis_move_md.*]
 disallow_untyped_calls = false
 `
 
@@ -111,8 +111,8 @@ func TestTheManualPassesTsc(t *testing.T) {
 	}
 	saveExamples(t, root, map[string]string{"js": ".mjs", "ts": ".mts"})
 	for _, file := range []string{ // the pages link to these
-		"docs_recipes_llm_metering_md/model.mjs", "docs_recipes_llm_metering_md/ai-sdk.mjs", "docs_recipes_stripe_typescript_md/stripe.ts",
-		"docs_recipes_stripe_typescript_md/stripe-returns.ts", "docs_recipes_stripe_typescript_md/stripe-credit.ts",
+		"docs_recipes_llm_metering_md/model.mjs", "docs_recipes_llm_metering_md/ai-sdk.mjs", "docs_recipes_stripe_topups_md/stripe.ts",
+		"docs_recipes_stripe_returns_md/stripe.ts", "docs_recipes_stripe_returns_md/stripe-returns.ts", "docs_recipes_stripe_returns_md/stripe-credit.ts",
 	} {
 		code, err := os.ReadFile(filepath.Join(library, "examples", filepath.Base(file)))
 		must(t, err)

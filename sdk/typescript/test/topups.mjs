@@ -132,7 +132,7 @@ test("the real worker charges once through the recipe, and the real sink reports
 });
 
 test("the manual shows the recipe that is tested here", () => {
-  const page = read("../../../docs/recipes/stripe-typescript.md");
+  const page = read("../../../docs/recipes/stripe-topups.md");
   assert.ok(page.includes(read("../examples/server.ts")));
 });
 
