@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/ballastdb/ballast/archive/store"
+	"github.com/ballastdb/ballast/internal/panics"
 )
 
 // readAhead is how many objects are read at once. Most are small, so the store's latency is the
@@ -33,7 +34,11 @@ func Each[T any](
 			done := make(chan result, 1)
 			ahead = append(ahead, done)
 			reading.Go(func() {
-				object, err := read(ctx, names[next])
+				var object T
+				err := panics.Catch(func() (err error) {
+					object, err = read(ctx, names[next])
+					return err
+				})
 				done <- result{object, err}
 			})
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/panics"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -59,18 +60,25 @@ func (t *Turn) follow(ctx context.Context) {
 	t.watch = w
 	t.watching.Go(func() {
 		defer stop()
-		for part, err := range t.Cluster.Follow(ctx, after) {
-			if err != nil {
-				w.failure <- err
-				return
-			}
-			select {
-			case w.parts <- part:
-			case <-ctx.Done():
-				return
-			}
+		if err := panics.Catch(func() error { return w.pass(ctx, t.Cluster.Follow(ctx, after)) }); err != nil {
+			w.failure <- err
 		}
 	})
+}
+
+// pass sends the parts of the feed to the turn, until the feed fails or ctx ends.
+func (w *watch) pass(ctx context.Context, feed iter.Seq2[*ballastv1.WatchResponse, error]) error {
+	for part, err := range feed {
+		if err != nil {
+			return err
+		}
+		select {
+		case w.parts <- part:
+		case <-ctx.Done():
+			return nil
+		}
+	}
+	return nil
 }
 
 // leaveStalledMember starts another watch if this one gets no further. A member that hears its

@@ -7,12 +7,12 @@ import (
 	"fmt"
 	"os"
 	"strings"
-	"sync"
 	"time"
 	"unicode"
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/ballastdb/ballast/internal/panics"
 	"github.com/ballastdb/ballast/internal/version"
 	"github.com/ballastdb/ballast/internal/wait"
 	"github.com/ballastdb/ballast/internal/workerkind"
@@ -64,11 +64,11 @@ const (
 // Run does the work until ctx ends, and returns its error. Meanwhile it reports the process to the
 // leader. A report that fails never stops the work.
 func Run(ctx context.Context, cluster Cluster, w Worker) error {
-	host, _ := os.Hostname() // only people read it
-	r := &reporter{Worker: w, cluster: cluster, id: rand.Text(), host: host, answered: time.Now()}
+	r := newReporter(cluster, w)
 	defer r.sayStopped(ctx)
 	for {
 		for w.TakesTurns && r.report(ctx, State{Standby: r.standby}) {
+			announceReport(ctx)
 			if wait.For(ctx, workerkind.Interval) != nil {
 				return nil
 			}
@@ -90,16 +90,22 @@ type reporter struct {
 	lag      lag
 }
 
+func newReporter(cluster Cluster, w Worker) *reporter {
+	host, _ := os.Hostname() // only people read it
+	return &reporter{Worker: w, cluster: cluster, id: rand.Text(), host: host, answered: time.Now()}
+}
+
 // turn works until the work ends or another process has the turn.
 func (r *reporter) turn(ctx context.Context) error {
 	ctx, end := context.WithCancel(ctx)
-	var reporting sync.WaitGroup
+	var reporting panics.Group
 	defer reporting.Wait()
 	defer end()
 	reporting.Go(func() {
 		defer end()
 		// It waits first, so that the cluster does not remember a command that fails at once.
 		for wait.For(ctx, workerkind.Interval) == nil {
+			announceReport(ctx)
 			if r.report(ctx, r.State()) {
 				return
 			}

@@ -26,6 +26,8 @@ const tokenName = "dev"
 type Credentials struct {
 	// Operator has an operator's certificate, and the CA certificate that every caller needs.
 	Operator tlsauth.Files
+	// Worker has the certificate for ballast workers run.
+	Worker tlsauth.Files
 	// Token has the role writer in all ledgers.
 	Token client.Token
 }
@@ -45,7 +47,7 @@ func (c *Cluster) URLs() (urls []string) {
 	return urls
 }
 
-// ensureCertificates makes or renews the certificates of the members and of an operator.
+// ensureCertificates makes or renews the certificates of the members, an operator and the workers.
 func (c *Cluster) ensureCertificates(ctx context.Context) error {
 	plan := autocerts.Plan{Cluster: c.record.ClusterID, Authority: autocerts.Directory(c.tlsPath("authority"))}
 	add := func(role tlsauth.Role, name string, hosts ...string) tlsauth.Files {
@@ -57,7 +59,7 @@ func (c *Cluster) ensureCertificates(ctx context.Context) error {
 	for i, m := range c.members {
 		c.members[i].tls = add(tlsauth.Member, m.Name, "127.0.0.1", "localhost")
 	}
-	c.credentials = &Credentials{Operator: add(tlsauth.Operator, "operator")}
+	c.credentials = &Credentials{Operator: add(tlsauth.Operator, "operator"), Worker: add(tlsauth.Worker, "workers")}
 	return plan.Apply(ctx, time.Now(), func(string) {})
 }
 

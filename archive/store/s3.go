@@ -79,7 +79,7 @@ func openS3(location string, lookupEnv func(string) (string, bool)) (Store, erro
 		return nil, err
 	}
 	secure := endpoint.Scheme == "https"
-	transport, err := s3Transport(secure, env("AWS_CA_BUNDLE"))
+	transport, err := s3Transport(secure, env)
 	if err != nil {
 		return nil, err
 	}
@@ -110,13 +110,17 @@ func isBareHTTPHost(u *url.URL) bool {
 	return isHTTP && u.Host != "" && u.User == nil && strings.Trim(u.Path, "/") == ""
 }
 
-func s3Transport(secure bool, authorities string) (*http.Transport, error) {
+func s3Transport(secure bool, env func(string) string) (*http.Transport, error) {
 	transport, err := minio.DefaultTransport(secure)
 	if err != nil {
 		return nil, err
 	}
 	outbound.Configure(transport)
 	transport.ResponseHeaderTimeout = s3AnswerTimeout
+	if err := outbound.UseEnvironment(transport, env); err != nil {
+		return nil, err
+	}
+	authorities := env("AWS_CA_BUNDLE")
 	if !secure || authorities == "" {
 		return transport, nil
 	}

@@ -23,7 +23,7 @@ func runsUntilStopped(args []string) bool {
 		f := cmd.Flag(name)
 		return f != nil && f.Value.String() != f.DefValue
 	}
-	if isAmong(cmd, "dev,watch,archive run,topup worker,redis move run,sink postgres,sink webhook,sink kafka,sink nats") {
+	if isAmong(cmd, "dev,watch,workers run,archive run,topup worker,redis move run,sink postgres,sink webhook,sink kafka,sink nats") {
 		return !has("once") && !has("to-newest") && !has("limit")
 	}
 	return cmd.Flags().Changed("watch") || isAmong(cmd, "archive verify,certs ensure") && has("every")

@@ -128,6 +128,7 @@ func newRoot(a *cli.App) *cobra.Command {
 		clustercmd.NewLeaderCommand(a),
 		clustercmd.NewSettingsCommand(a),
 		clustercmd.NewSnapshotCommand(a),
+		workercmd.NewWorkersCommand(a, newRoot),
 		archivecmd.NewArchiveCommand(a),
 		archivecmd.NewBackupCommand(a),
 		archivecmd.NewHistoryCommand(a),
@@ -139,7 +140,7 @@ func newRoot(a *cli.App) *cobra.Command {
 		rediscmd.NewRedisCommand(a),
 		newPostgresCommand(a),
 		clustercmd.NewDebugCommand(a),
-		devcmd.NewDevCommand(a),
+		devcmd.NewDevCommand(a, workercmd.Commands(newRoot).RunWorkers),
 		devcmd.NewBenchCommand(a),
 	)
 	root.AddCommand(cli.Hidden(newVersionCommand(a)), cli.Hidden(clustercmd.NewDoctorCommand(a)),

@@ -69,7 +69,7 @@ func (f *archiveFlags) sayZone(io stdio) {
 func archiveCommand(io stdio) *cobra.Command {
 	var source archiveFlags
 	var output, cluster string
-	var all bool
+	var all, yields bool
 	verify := &cobra.Command{
 		Use: "verify TARGET", Short: "Try a restore from an archive", Args: cobra.ExactArgs(1),
 		Long: "Restore the newest moment of an archive in memory, and check its digest, its\n" +
@@ -89,6 +89,11 @@ func archiveCommand(io stdio) *cobra.Command {
 		own, err := uuid.Parse(cmp.Or(cluster, uuid.Nil().String()))
 		if err != nil {
 			return fmt.Errorf("--cluster-id: expected a UUID, found %q", cluster)
+		}
+		if yields {
+			if err := giveWay(); err != nil {
+				fmt.Fprintln(io.err, "warning: the trial cannot give way to a member on this machine:", err)
+			}
 		}
 		ctx := cmd.Context()
 		from, err := source.openTarget(ctx, io, args[0])
@@ -117,6 +122,7 @@ func archiveCommand(io stdio) *cobra.Command {
 	source.register(verify.Flags())
 	verify.Flags().StringVar(&cluster, "cluster-id", "", "`UUID` of the cluster to try if TARGET has several (default: all)")
 	verify.Flags().BoolVar(&all, "all", false, "also read every object that older moments need")
+	verify.Flags().BoolVar(&yields, "give-way", false, "run at a low priority, and be killed first if memory runs out")
 	verify.Flags().StringVarP(&output, "output", "o", "table", "output `format`: table, json or csv")
 	cmd := &cobra.Command{Use: "archive", Short: "Check an archive"}
 	cmd.AddCommand(verify)

@@ -56,7 +56,7 @@ var rules = []rule{
 		why: "a worker runs beside the cluster, as a caller",
 	},
 	{
-		folder: "workers", direct: true, folders: []string{
+		folder: "workers", except: []string{"workers/workersfile"}, direct: true, folders: []string{
 			"workers/archiver", "workers/kafka", "workers/nats", "workers/pgsink", "workers/topups", "workers/webhook",
 		}, why: "workers share code through the packages workers and broker, and know nothing of each other",
 	},

@@ -36,6 +36,12 @@ type Error struct {
 // Error implements error.
 func (e *Error) Error() string { return "panic in " + e.Place + e.cause }
 
+// Is reports whether an error is a panic that was recovered.
+func Is(err error) bool {
+	_, is := errors.AsType[*Error](err)
+	return is
+}
+
 // maxFrames is how many callers a stack has at most.
 const maxFrames = 64
 

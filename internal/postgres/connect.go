@@ -18,8 +18,8 @@ import (
 
 // Config parses a connection string. It always sets UTF-8 as the encoding. Otherwise the settings
 // of the database or role could garble names.
-func Config(connect string) (*pgx.ConnConfig, error) {
-	config, err := pgx.ParseConfig(connect)
+func (env Environment) Config(connect string) (*pgx.ConnConfig, error) {
+	config, err := env.parse(connect)
 	if err != nil {
 		return nil, err
 	}
@@ -33,21 +33,31 @@ func Config(connect string) (*pgx.ConnConfig, error) {
 	return config, nil
 }
 
-// Connect opens a connection.
+// Connect opens a connection with the environment of the process.
 func Connect(ctx context.Context, connect string) (*pgx.Conn, error) {
-	return connectWith(ctx, connect, outbound.Dialer())
+	return Environment(nil).Connect(ctx, connect)
+}
+
+// ConnectWriter is Environment.ConnectWriter with the environment of the process.
+func ConnectWriter(ctx context.Context, connect string) (*pgx.Conn, error) {
+	return Environment(nil).ConnectWriter(ctx, connect)
+}
+
+// Connect opens a connection.
+func (env Environment) Connect(ctx context.Context, connect string) (*pgx.Conn, error) {
+	return env.connectWith(ctx, connect, outbound.Dialer())
 }
 
 // ConnectWriter opens a connection for a caller that sends much data, and has timeouts of its own.
 // A server that waits for a lock reads nothing, which the kernel would mistake for a dead peer.
-func ConnectWriter(ctx context.Context, connect string) (*pgx.Conn, error) {
+func (env Environment) ConnectWriter(ctx context.Context, connect string) (*pgx.Conn, error) {
 	dialer := outbound.Dialer()
 	dialer.Control = nil
-	return connectWith(ctx, connect, dialer)
+	return env.connectWith(ctx, connect, dialer)
 }
 
-func connectWith(ctx context.Context, connect string, dialer *net.Dialer) (*pgx.Conn, error) {
-	config, err := Config(connect)
+func (env Environment) connectWith(ctx context.Context, connect string, dialer *net.Dialer) (*pgx.Conn, error) {
+	config, err := env.Config(connect)
 	if err != nil {
 		return nil, err
 	}

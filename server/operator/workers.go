@@ -137,7 +137,9 @@ func (w *Workers) remember(ctx context.Context, r *ballastv1.ReportWorkerRequest
 	s := w.sinks
 	record := &sinks.Sink{Name: workerkind.Record(r.GetKind(), r.GetName())}
 	_, exists := s.store.SinkNamed(record.Name)
-	if exists || r.GetStopped() || workerkind.Of(r.GetKind()).HasPosition || s.operator.cfg.Store.ClusterVersion() < proposal.Version5 {
+	// A section that has failed may not know its name, which must not be expected for ever.
+	idle := r.GetStopped() || workerkind.HasEnded(r.GetProcess().GetProblem()) || workerkind.IsStopped(r.GetProcess().GetProblem())
+	if exists || idle || workerkind.Of(r.GetKind()).HasPosition || s.operator.cfg.Store.ClusterVersion() < proposal.Version5 {
 		return nil
 	}
 	return s.change(ctx, func(ctx context.Context) error {

@@ -1,6 +1,7 @@
 package survey
 
 import (
+	"github.com/ballastdb/ballast/internal/workerkind"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/doctor"
 )
@@ -10,7 +11,8 @@ type Worker struct {
 	Kind string `json:"kind"`
 	Name string `json:"name"`
 	Host string `json:"host"`
-	// State is active or standby. Without a process it is missing, or unknown if the leader is new.
+	// State is active, standby, stopped or failed. Without a process it is missing, or unknown if
+	// the leader is new.
 	State   string `json:"state"`
 	Version string `json:"version"`
 	// LagEntries and LagSeconds are null unless it is active.
@@ -40,7 +42,12 @@ func viewProcess(w *ballastv1.Worker, p *ballastv1.WorkerProcess) Worker {
 	v := Worker{
 		Kind: w.GetKind(), Name: w.GetName(), Host: p.GetHost(), State: "standby", Version: doctor.WorkerVersion(p), Problem: p.GetProblem(),
 	}
-	if !p.GetStandby() {
+	switch {
+	case workerkind.IsStopped(v.Problem):
+		v.State = "stopped"
+	case workerkind.HasEnded(v.Problem):
+		v.State = "failed"
+	case !p.GetStandby():
 		v.State = "active"
 		v.LagEntries = new(p.GetLagEntries())
 		v.LagSeconds = new(uint64(p.GetLagSeconds()))

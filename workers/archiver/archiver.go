@@ -20,6 +20,7 @@ import (
 	"github.com/ballastdb/ballast/archive"
 	"github.com/ballastdb/ballast/archive/store"
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/panics"
 	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -77,6 +78,9 @@ func (a *Archiver) Run(ctx context.Context) error {
 		}
 		if err == nil {
 			err = s.run(ctx)
+		}
+		if panics.Is(err) {
+			return err
 		}
 		a.report(ctx, taskLog, err)
 		_ = wait.For(ctx, a.cfg.Interval)
@@ -262,8 +266,8 @@ func (s *session) run(ctx context.Context) error {
 			tick := time.NewTicker(s.cfg.Interval)
 			defer tick.Stop()
 			for {
-				err := step(ctx)
-				if errors.Is(err, errStale) {
+				err := panics.Catch(func() error { return step(ctx) })
+				if errors.Is(err, errStale) || panics.Is(err) {
 					return err
 				}
 				s.report(ctx, t, err)

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/ballastdb/ballast/archive"
+	"github.com/ballastdb/ballast/internal/panics"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -156,11 +157,13 @@ func (u *upload) store(ctx context.Context, folder string, content []byte) strin
 	if !u.stored(name) {
 		u.started = append(u.started, name)
 		u.writes.Go(func() error {
-			size, err := u.archive.WriteBlob(ctx, name, content)
-			if err == nil {
-				u.uploaded(size)
-			}
-			return err
+			return panics.Catch(func() error {
+				size, err := u.archive.WriteBlob(ctx, name, content)
+				if err == nil {
+					u.uploaded(size)
+				}
+				return err
+			})
 		})
 	}
 	return name

@@ -173,7 +173,7 @@ func (m *monitor) Handler() http.Handler { return workers.Handler(m.Status, metr
 func (a *Archiver) Worker(target string, standby bool) workers.Worker {
 	a.setStandby(standby)
 	return workers.Worker{
-		Kind: workerkind.Archiver, Name: workerName(target), TakesTurns: standby, Logger: a.logger,
+		Kind: workerkind.Archiver, Name: WorkerName(target), TakesTurns: standby, Logger: a.logger,
 		State: func() workers.State {
 			s := a.Status()
 			lag := time.Duration(s.LagSeconds * float64(time.Second))
@@ -187,8 +187,8 @@ func (a *Archiver) Worker(target string, standby bool) workers.Worker {
 	}
 }
 
-// workerName returns the name of the workers for a target.
-func workerName(target string) string {
+// WorkerName returns the name of the workers for a target.
+func WorkerName(target string) string {
 	name, _, _ := strings.Cut(target, "?credentials=")
 	return cmp.Or(strings.TrimRight(name, "/"), target)
 }

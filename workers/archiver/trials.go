@@ -49,7 +49,7 @@ func TrialWorker(
 	recorded := func(ctx context.Context) (time.Time, error) { return newestTrial(ctx, s, cluster) }
 	t := &trials{every: every, recorded: recorded, try: try, logger: logger}
 	return workers.Worker{
-		Kind: workerkind.TrialRestore, Name: workerName(target), TakesTurns: true, State: t.state, Work: t.run, Logger: logger,
+		Kind: workerkind.TrialRestore, Name: WorkerName(target), TakesTurns: true, State: t.state, Work: t.run, Logger: logger,
 	}
 }
 

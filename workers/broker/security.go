@@ -20,6 +20,8 @@ type Security struct {
 	// TLS is implied by CA and Certificate. Without CA, the machine's authorities are trusted.
 	TLS                  bool
 	CA, Certificate, Key string
+	// Roots, if set, take the place of the machine's authorities.
+	Roots *x509.CertPool
 	// AllowPlaintext allows a connection without TLS to another machine.
 	AllowPlaintext     bool
 	User, PasswordFile string
@@ -52,7 +54,7 @@ func (s *Security) Load() (config *tls.Config, password string, err error) {
 	if !s.usesTLS() {
 		return nil, password, nil
 	}
-	config = &tls.Config{MinVersion: tls.VersionTLS12}
+	config = &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: s.Roots}
 	if s.CA != "" {
 		text, err := pki.ReadFile(s.CA)
 		if err != nil {

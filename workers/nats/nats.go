@@ -4,6 +4,7 @@ package nats
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net/url"
@@ -117,6 +118,11 @@ func (c *Config) Dial() (broker.Connection, error) {
 	}
 	if secure != nil {
 		options = append(options, nats.Secure(secure))
+	} else if roots := c.Security.Roots; roots != nil { // the URL or the server may still ask for TLS
+		options = append(options, func(o *nats.Options) error {
+			o.TLSConfig = &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: roots}
+			return nil
+		})
 	}
 	open := &connection{config: c, broken: broken, lookups: lookups, idSuffix: "@" + c.Subject, atomicSize: maxAtomicSize}
 	if open.server, err = nats.Connect(c.URL, options...); err != nil {

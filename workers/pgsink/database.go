@@ -63,7 +63,7 @@ type database struct {
 // sinkID is a random number that identifies this sink in all its sessions. Call close at the end.
 func open(ctx context.Context, c *Config, sinkID int64) (*database, error) {
 	connecting, connected := context.WithTimeout(ctx, c.Timeout)
-	conn, err := postgres.ConnectWriter(connecting, c.Connect)
+	conn, err := c.Env.ConnectWriter(connecting, c.Connect)
 	connected()
 	if err != nil {
 		return nil, err
@@ -199,7 +199,7 @@ const firstPosition = "INSERT INTO %s.position (schema_version, cluster_id, sequ
 func Create(ctx context.Context, c *Config) error {
 	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
 	defer cancel()
-	conn, err := postgres.Connect(ctx, c.Connect)
+	conn, err := c.Env.Connect(ctx, c.Connect)
 	if err != nil {
 		return err
 	}

@@ -24,6 +24,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/panics"
 	"github.com/ballastdb/ballast/internal/postgres"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -37,6 +38,8 @@ type Feed interface {
 type Config struct {
 	// Connect is a PostgreSQL connection string or URL.
 	Connect string
+	// Env completes Connect. It is optional.
+	Env postgres.Environment
 	// Schema is the schema of the tables.
 	Schema string
 	// ClusterID is the UUID of the feed's cluster.
@@ -121,7 +124,7 @@ func Run(ctx context.Context, feed Feed, c Config) error {
 		case errors.Is(err, errSilent):
 			s.awaitFeed(ctx)
 			continue
-		case !passing(err) || s.refused || !s.opened && isPermanent(err, c.Once):
+		case !passing(err) || panics.Is(err) || s.refused || !s.opened && isPermanent(err, c.Once):
 			return err
 		}
 		if wrote {
@@ -227,7 +230,7 @@ func (s *sink) follow(ctx context.Context, d *database) error {
 	r, from := newReader(&s.config, s.feed), d.at
 	ctx, cancel := context.WithCancel(ctx)
 	var reading errgroup.Group
-	reading.Go(func() error { return r.run(ctx, from) })
+	reading.Go(func() error { return panics.Catch(func() error { return r.run(ctx, from) }) })
 	defer func() {
 		cancel()
 		_ = reading.Wait() // its error was handled, or the database has failed first

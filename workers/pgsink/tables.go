@@ -39,7 +39,7 @@ type Tables struct {
 func OpenTables(ctx context.Context, c Config, history string) (*Tables, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
 	defer cancel()
-	conn, err := postgres.ConnectWriter(ctx, c.Connect)
+	conn, err := c.Env.ConnectWriter(ctx, c.Connect)
 	if err != nil {
 		return nil, err
 	}

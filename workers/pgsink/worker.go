@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/client"
-	"github.com/ballastdb/ballast/internal/postgres"
 	"github.com/ballastdb/ballast/internal/workerkind"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/workers"
@@ -21,15 +20,24 @@ func RunWorker(ctx context.Context, cluster *client.Client, heartbeat time.Durat
 	if c.Once {
 		return Run(ctx, from, c)
 	}
-	server, err := postgres.Config(c.Connect)
+	name, err := c.WorkerName()
 	if err != nil {
 		return err
 	}
 	w.Kind = workerkind.Postgres
-	w.Name = cmp.Or(server.Database, server.User) + "." + c.Schema
+	w.Name = name
 	w.Logger = c.Logger
 	w.Work = func(ctx context.Context) error { return Run(ctx, Current{from, from.leaderAnswers}, c) }
 	return workers.Run(ctx, cluster, w)
+}
+
+// WorkerName returns the name under which the sink reports.
+func (c *Config) WorkerName() (string, error) {
+	server, err := c.Env.Config(c.Connect)
+	if err != nil {
+		return "", err
+	}
+	return cmp.Or(server.Database, server.User) + "." + c.Schema, nil
 }
 
 // readFrom lets the sink ask a cluster for what entries do not have.

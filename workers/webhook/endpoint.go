@@ -53,6 +53,12 @@ func NewEndpoint(address string, secrets *Secrets, allowHTTP bool) (*Endpoint, e
 	return &Endpoint{url: u, secrets: secrets, http: &http.Client{Transport: transport, CheckRedirect: noRedirects}}, nil
 }
 
+// UseEnvironment takes the proxy and the trusted authorities from getenv. Call it before the first
+// request.
+func (e *Endpoint) UseEnvironment(getenv func(string) string) error {
+	return outbound.UseEnvironment(e.http.Transport.(*http.Transport), getenv)
+}
+
 // AuthorizeWith adds the header Authorization to each request, with the value that the file has
 // then. Call it before the first request.
 func (e *Endpoint) AuthorizeWith(file string, logger hclog.Logger) error {

@@ -47,8 +47,6 @@ const (
 	environmentFile = "env"
 )
 
-var certificateFiles = []string{"ca.crt", "worker.crt", "worker.key"}
-
 // KindIndex returns a worker's place in workerkind.Kinds, or -1.
 func KindIndex(name string) int {
 	return slices.IndexFunc(workerkind.Kinds, func(k workerkind.Kind) bool { return k.Service == name })
@@ -67,38 +65,75 @@ func sectionNames() string {
 // Section has an operator's settings for one worker.
 type Section struct {
 	// Target is a store, a URL or a connection string.
-	Target string `json:"target" toml:"target"`
+	Target string `json:"target" toml:"target,omitempty"`
 	// Flags are further flags of its command, separated by spaces.
-	Flags string `json:"flags,omitempty" toml:"flags"`
+	Flags string `json:"flags,omitempty" toml:"flags,omitempty"`
 	// Env has its environment, which may be secret.
-	Env map[string]string `json:"env,omitempty" toml:"env"`
+	Env map[string]string `json:"env,omitempty" toml:"env,omitempty"`
 	// Hosts are where it runs. Empty: on two of the members' hosts.
-	Hosts []string `json:"hosts,omitempty" toml:"hosts"`
-	// Paths name files for its working directory, and Files has their contents by base name.
-	Paths []string          `json:"-" toml:"files"`
+	Hosts []string `json:"hosts,omitempty" toml:"hosts,omitempty"`
+	// Command takes the place of Target and Flags, in a section of any name. So a host can have
+	// several workers of one kind. The chart needs that, and EnvPrefix too: the variables of the
+	// process with this prefix are the section's.
+	Command   []string `json:"-" toml:"command,omitempty"`
+	EnvPrefix string   `json:"-" toml:"env_prefix,omitempty"`
+	// Elsewhere keeps a host from running the section. That is for the trial restore, which
+	// otherwise comes with the archive.
+	Elsewhere bool `json:"-" toml:"elsewhere,omitempty"`
+	// Paths name the files that it needs, and Files has their contents by base name.
+	Paths []string          `json:"-" toml:"files,omitempty"`
 	Files map[string][]byte `json:"files,omitempty" toml:"-"`
 }
 
 // Sections has the settings by the workers' names.
 type Sections map[string]Section
 
-// Read reads and checks a TOML file with a section for each worker. checkFlags returns an
-// error unless a command of ballast takes these flags.
-func Read(path string, checkFlags func(command, flags []string) error) (Sections, error) {
-	workers := Sections{}
-	meta, err := toml.DecodeFile(path, &workers)
-	if syntax, ok := errors.AsType[toml.ParseError](err); ok { // its text may quote a secret
-		return nil, fmt.Errorf("line %d is not valid TOML: write key = \"value\", and use each key only once", syntax.Position.Line)
+// CheckName returns an error unless a section may have this name.
+func CheckName(name string) error {
+	if KindIndex(name) < 0 {
+		return fmt.Errorf("unknown section [%s]: expected %s", name, sectionNames())
 	}
+	return nil
+}
+
+// decode parses a file. mistakes has the errors that concern only one section.
+func decode(path string) (all Sections, mistakes map[string]error, err error) {
+	var tables map[string]toml.Primitive
+	meta, err := toml.DecodeFile(path, &tables)
+	if syntax, ok := errors.AsType[toml.ParseError](err); ok { // its text may quote a secret
+		return nil, nil, fmt.Errorf("line %d is not valid TOML: write key = \"value\", and use each key only once", syntax.Position.Line)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	all, mistakes = Sections{}, map[string]error{}
+	for name, table := range tables {
+		var w Section
+		mistakes[name] = meta.PrimitiveDecode(table, &w)
+		if err := CheckName(name); err != nil && (w.Command == nil || !commandName.MatchString(name)) {
+			return nil, nil, err
+		}
+		all[name] = w
+	}
+	for _, key := range meta.Undecoded() {
+		mistakes[key[0]] = cmp.Or(mistakes[key[0]], fmt.Errorf("unknown key %s: expected target, flags, env, files or hosts", key))
+	}
+	return all, mistakes, nil
+}
+
+// Read reads and checks the file of a plan, with the contents of the files that it lists.
+// checkFlags returns an error unless a command of ballast takes these flags.
+func Read(path string, checkFlags func(command, flags []string) error) (Sections, error) {
+	workers, mistakes, err := decode(path)
 	if err != nil {
 		return nil, err
 	}
-	if unknown := meta.Undecoded(); len(unknown) > 0 {
-		return nil, fmt.Errorf("unknown key %s: expected target, flags, env, files or hosts", unknown[0])
-	}
-	for name := range workers {
-		if KindIndex(name) < 0 {
-			return nil, fmt.Errorf("unknown section [%s]: expected %s", name, sectionNames())
+	for _, name := range slices.Sorted(maps.Keys(workers)) {
+		if err := mistakes[name]; err != nil {
+			return nil, err
+		}
+		if w := workers[name]; w.Elsewhere || w.Command != nil || w.EnvPrefix != "" {
+			return nil, fmt.Errorf("[%s]: a plan takes only target, flags, env, files and hosts", name)
 		}
 	}
 	if err := workers.addTrial(); err != nil {
@@ -122,46 +157,45 @@ func Read(path string, checkFlags func(command, flags []string) error) (Sections
 // its own section says otherwise.
 func (all Sections) addTrial() error {
 	archive, planned := all[Archive]
-	if !planned {
+	if !planned || archive.Command != nil {
 		return nil
 	}
 	trial := all[TrialRestore]
-	if strings.Contains(archive.Flags, "--encrypt-to") && !strings.Contains(trial.Flags, "--identity") {
-		return errors.New(`the archive is encrypted, so [trial-restore] needs files = ["KEYFILE"] and flags = "--identity KEYFILE"`)
-	}
 	if trial.Target == "" {
 		trial.Target = archive.Target
 	}
 	env := map[string]string{}
 	maps.Copy(env, archive.Env)
 	maps.Copy(env, trial.Env)
-	trial.Env = env
-	trial.Paths = slices.Compact(slices.Sorted(slices.Values(slices.Concat(archive.Paths, trial.Paths))))
+	trial.Env, trial.EnvPrefix = env, cmp.Or(trial.EnvPrefix, archive.EnvPrefix)
+	trial.Paths = slices.Concat(trial.Paths, archive.Paths) // its own come first, and so win
 	all[TrialRestore] = trial
+	if strings.Contains(archive.Flags, "--encrypt-to") && !strings.Contains(trial.Flags, "--identity") {
+		return errors.New(`the archive is encrypted, so [trial-restore] needs files = ["KEYFILE"] and flags = "--identity KEYFILE"`)
+	}
 	return nil
 }
 
 var (
-	variableName = regexp.MustCompile(`^[A-Za-z_]\w*$`)
-	folderPath   = regexp.MustCompile(`^(/[\w.@+-]+)+/?$`)
-	tlsChoice    = regexp.MustCompile(`--(tls|broker-ca|broker-cert|allow-plaintext)\b`)
-	password     = regexp.MustCompile(`password\s*=|://[^/@]*:[^/]*@`)
+	folderPath = regexp.MustCompile(`^(/[\w.@+-]+)+/?$`)
+	tlsChoice  = regexp.MustCompile(`--(tls|broker-ca|broker-cert|allow-plaintext)\b`)
+	password   = regexp.MustCompile(`password\s*=|://[^/@]*:[^/]*@`)
 )
 
-func (w Section) check(k workerkind.Kind) error {
+func (w Section) checkWords() error {
 	if w.Target == "" || strings.ContainsFunc(w.Target, unicode.IsControl) {
 		return errors.New("target is missing, or has a control character")
 	}
 	if strings.ContainsAny(w.Flags, `"'\`) {
 		return errors.New("flags must not contain quotes or backslashes: separate the flags with spaces")
 	}
-	for name, value := range w.Env {
-		if !variableName.MatchString(name) || name == "TARGET" || name == "RUN_FLAGS" || strings.HasPrefix(name, "BALLAST_") {
-			return fmt.Errorf("env: %q is not a variable's name, or is reserved for the plan", name)
-		}
-		if value == "" || strings.ContainsFunc(value, unicode.IsControl) {
-			return fmt.Errorf("env: %s is empty, or has a control character", name)
-		}
+	return nil
+}
+
+// check checks a section of a plan.
+func (w Section) check(k workerkind.Kind) error {
+	if err := cmp.Or(w.checkWords(), w.checkEnv(k.Service, nil)); err != nil {
+		return err
 	}
 	for i, host := range w.Hosts {
 		if err := pki.CheckHost(host); err != nil {
@@ -224,11 +258,14 @@ func checkNATS(w Section) error {
 }
 
 // Flag returns the value of one of the worker's flags, or "".
-func (w Section) Flag(name string) (value string) {
-	words := strings.Fields(strings.ReplaceAll(w.Flags, "--"+name+"=", "--"+name+" "))
-	for i := 1; i < len(words); i++ {
-		if words[i-1] == "--"+name {
-			value = words[i]
+func (w Section) Flag(name string) string { return flagIn(strings.Fields(w.Flags), name) }
+
+func flagIn(words []string, name string) (value string) {
+	for i, word := range words {
+		if joined, is := strings.CutPrefix(word, "--"+name+"="); is {
+			value = joined
+		} else if word == "--"+name && i+1 < len(words) {
+			value = words[i+1]
 		}
 	}
 	return value
@@ -241,14 +278,18 @@ func (w Section) security() broker.Security {
 	}
 }
 
+// fileFlags are the flags of workers whose values are files.
+var fileFlags = []string{
+	"authorization-file", "password-file", "credentials-file", "nkey-file", "token-file", "broker-ca", "broker-cert", "broker-key",
+	"secret-file", "identity",
+}
+
 // checkFiles returns an error if a flag names a file that the worker's directory will lack.
 // The error leaves the name out, in case somebody gave the secret in its place.
 func (w Section) checkFiles() error {
-	for _, flag := range []string{
-		"authorization-file", "password-file", "credentials-file", "nkey-file", "token-file", "broker-ca", "broker-cert", "broker-key",
-	} {
+	for _, flag := range fileFlags {
 		name := w.Flag(flag)
-		if name == "" || filepath.IsAbs(name) || slices.Contains(certificateFiles, filepath.Clean(name)) {
+		if name == "" || filepath.IsAbs(name) || credentialFiles[filepath.Clean(name)] != "" || name == secretFile {
 			continue
 		}
 		if !slices.ContainsFunc(w.Paths, func(path string) bool { return filepath.Base(path) == filepath.Clean(name) }) {
@@ -262,9 +303,10 @@ func (w Section) checkFiles() error {
 // readFiles reads the worker's files. Relative paths start at dir.
 func (w *Section) readFiles(dir string) error {
 	w.Files = map[string][]byte{}
+	w.Paths = slices.Compact(slices.Sorted(slices.Values(w.Paths)))
 	for _, path := range w.Paths {
 		name := filepath.Base(path)
-		if w.Files[name] != nil || name == secretFile || name == environmentFile || slices.Contains(certificateFiles, name) {
+		if w.Files[name] != nil || name == secretFile || name == environmentFile || credentialFiles[name] != "" {
 			return fmt.Errorf("files: the name %s is taken: rename that file", name)
 		}
 		if !filepath.IsAbs(path) {

@@ -75,7 +75,7 @@ func newArchiveRunCommand(a *cli.App) *cobra.Command {
 			}
 			config.ShareWith = append(config.ShareWith, history)
 		}
-		if config.Store, err = openArchive(args[0]); err != nil {
+		if config.Store, err = openArchiveWith(args[0], a.LookupEnv); err != nil {
 			return err
 		}
 		config.Client, config.Logger = c, hclog.New(&hclog.LoggerOptions{Name: "archive", Output: a.Err})
@@ -104,8 +104,10 @@ func newArchiveRunCommand(a *cli.App) *cobra.Command {
 	return cmd
 }
 
-func openArchive(target string) (store.Store, error) {
-	s, err := store.Open(target, os.LookupEnv)
+func openArchive(target string) (store.Store, error) { return openArchiveWith(target, os.LookupEnv) }
+
+func openArchiveWith(target string, lookupEnv func(string) (string, bool)) (store.Store, error) {
+	s, err := store.Open(target, lookupEnv)
 	if err != nil {
 		return nil, cli.Usagef("%v", err)
 	}
@@ -148,7 +150,7 @@ func newArchiveListCommand(a *cli.App) *cobra.Command {
 		Args:    cli.Args("TARGET"),
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		s, err := openArchive(args[0])
+		s, err := openArchiveWith(args[0], a.LookupEnv)
 		if err != nil {
 			return err
 		}
@@ -301,13 +303,16 @@ func runTrials(ctx context.Context, a *cli.App, target string, every time.Durati
 	if every < time.Second {
 		return cli.Usagef("--every %s: it must be at least 1s, such as 24h", every)
 	}
-	s, err := openArchive(target)
+	s, err := openArchiveWith(target, a.LookupEnv)
 	if err != nil {
 		return err
 	}
 	c, err := a.Connect()
 	if err != nil {
 		return err
+	}
+	if a.IsSection() {
+		verify = append(verify, "--give-way")
 	}
 	try := func(ctx context.Context) error { return a.RunDaemon(ctx, verify...) }
 	logger := hclog.New(&hclog.LoggerOptions{Name: "verify", Output: a.Err})

@@ -3,11 +3,11 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -25,13 +25,6 @@ const (
 	DefaultEndpoints = "127.0.0.1:7401,127.0.0.1:7402,127.0.0.1:7403"
 	defaultTimeout   = 5 * time.Second
 )
-
-func endpointsFromEnvironment() string {
-	if endpoints := os.Getenv("BALLAST_ENDPOINTS"); endpoints != "" {
-		return endpoints
-	}
-	return DefaultEndpoints
-}
 
 // Streams is the input and output of a run.
 type Streams struct {
@@ -57,6 +50,8 @@ type App struct {
 	// unsent means that the command makes an operation, and has not passed it to the client yet.
 	unsent bool
 	client *client.Client
+	// sectionEnv has the variables of a section: see NewSection.
+	sectionEnv map[string]string
 }
 
 // AddFlags defines the flags that all commands have.
@@ -64,18 +59,19 @@ func (a *App) AddFlags(flags *pflag.FlagSet) {
 	a.flags = flags
 	flags.StringVarP(&a.output, "output", "o", "table", "`format`: wide, json, csv, xlsx")
 	flags.BoolVar(&a.Raw, "raw", false, "write and read CSV without an apostrophe before text that looks like a formula")
-	flags.StringVar(&a.endpoints, "endpoints", endpointsFromEnvironment(), "members' client `addresses`; also BALLAST_ENDPOINTS")
+	endpoints := cmp.Or(a.Getenv("BALLAST_ENDPOINTS"), DefaultEndpoints)
+	flags.StringVar(&a.endpoints, "endpoints", endpoints, "members' client `addresses`; also BALLAST_ENDPOINTS")
 	durationflag.Var(flags, &a.Timeout, "timeout", defaultTimeout, "how long to wait for the cluster")
-	flags.StringVar(&a.CA, "ca", os.Getenv("BALLAST_CA"), "CA certificate that signed the members' certificates, a `file`; also BALLAST_CA")
-	flags.StringVar(&a.Cert, "cert", os.Getenv("BALLAST_CERT"), "your certificate, a `file`; also BALLAST_CERT")
-	flags.StringVar(&a.key, "key", os.Getenv("BALLAST_KEY"), "your private key, a `file`; also BALLAST_KEY")
+	flags.StringVar(&a.CA, "ca", a.Getenv("BALLAST_CA"), "CA certificate that signed the members' certificates, a `file`; also BALLAST_CA")
+	flags.StringVar(&a.Cert, "cert", a.Getenv("BALLAST_CERT"), "your certificate, a `file`; also BALLAST_CERT")
+	flags.StringVar(&a.key, "key", a.Getenv("BALLAST_KEY"), "your private key, a `file`; also BALLAST_KEY")
 
 	MarkRare(flags, "docs/reference/cli.md", "ca", "cert", "key", "raw")
 }
 
 // NoAddresses reports whether neither a flag nor the environment names the members.
 func (a *App) NoAddresses() bool {
-	return !a.flags.Changed("endpoints") && os.Getenv("BALLAST_ENDPOINTS") == ""
+	return !a.flags.Changed("endpoints") && a.Getenv("BALLAST_ENDPOINTS") == ""
 }
 
 // CheckFlags checks the flags that all commands have, and chooses the format of the output.
@@ -94,7 +90,7 @@ func (a *App) CheckFlags(ofCommand *pflag.FlagSet) (err error) {
 	if a.Timeout <= 0 {
 		return Usagef("--timeout %s: it must be positive, such as 5s", a.Timeout)
 	}
-	if tokenFromEnvironment() != "" || os.Getenv(tokenFileVariable) != "" {
+	if a.tokenFromEnvironment() != "" || a.Getenv(tokenFileVariable) != "" {
 		return nil // credentials checks the files, for the commands that connect
 	}
 	if given := []string{a.CA, a.Cert, a.key}; slices.Contains(given, "") && strings.Join(given, "") != "" {
@@ -226,18 +222,18 @@ const tokenFileVariable = "BALLAST_TOKEN_FILE"
 
 // tokenFromEnvironment returns the caller's token, if any. It has no flag, because other users can
 // read the arguments of a process.
-func tokenFromEnvironment() client.Token {
-	return client.Token(strings.TrimSpace(os.Getenv("BALLAST_TOKEN")))
+func (a *App) tokenFromEnvironment() client.Token {
+	return client.Token(strings.TrimSpace(a.Getenv("BALLAST_TOKEN")))
 }
 
 // credentials returns the options that identify the caller: a certificate, a token or nothing.
 func (a *App) credentials() ([]client.Option, error) {
-	file := os.Getenv(tokenFileVariable)
+	file := a.Getenv(tokenFileVariable)
 	variable := "BALLAST_TOKEN"
 	if file != "" {
 		variable = tokenFileVariable
 	}
-	switch token := tokenFromEnvironment(); {
+	switch token := a.tokenFromEnvironment(); {
 	case token != "" && file != "":
 		return nil, Usagef("Both BALLAST_TOKEN and BALLAST_TOKEN_FILE are set. Unset one of them.")
 	case token == "" && file == "" && a.CA == "":

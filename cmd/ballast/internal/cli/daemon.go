@@ -50,6 +50,7 @@ func (a *App) ExecDaemon(ctx context.Context, args ...string) error {
 	}
 	cmd := exec.CommandContext(ctx, daemon, args...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = a.In, a.Out, a.Err
+	cmd.Env = a.childEnvironment()
 	err = cmd.Run()
 	if _, ok := errors.AsType[*exec.ExitError](err); ok {
 		return CodeError{Code: ExitFailed}

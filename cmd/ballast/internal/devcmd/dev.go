@@ -41,15 +41,16 @@ Publish them only to your own machine, as in: -p 127.0.0.1:7431:7431
 `
 
 // NewDevCommand returns "ballast dev".
-func NewDevCommand(a *cli.App) *cobra.Command {
+func NewDevCommand(a *cli.App, runWorkers RunWorkers) *cobra.Command {
 	config := devcluster.Config{}
-	var noRestart, topUps, temporary bool
+	beside := companions{runWorkers: runWorkers}
+	var noRestart, temporary bool
 	var clock string
 	cmd := &cobra.Command{
 		Use:   "dev",
 		Short: "Run a test cluster on this machine",
 		Long:  devHelp,
-		Example: "  ballast dev\n  ballast dev --dir /tmp/five --port 7500 --nodes 5\n" +
+		Example: "  ballast dev\n  ballast dev --workers workers.toml\n  ballast dev --dir /tmp/five --port 7500 --nodes 5\n" +
 			"  ballast dev --temp --port 0 --nodes 1 --clock 2027-01-01 -o json",
 		Args: cli.Args(),
 	}
@@ -86,6 +87,9 @@ func NewDevCommand(a *cli.App) *cobra.Command {
 				return err
 			}
 		}
+		if err := beside.prepare(a); err != nil {
+			return err
+		}
 		config.Restart = !noRestart
 		ctx, stop := context.WithCancel(cmd.Context())
 		defer stop()
@@ -93,12 +97,12 @@ func NewDevCommand(a *cli.App) *cobra.Command {
 			stopOnEOF(a.In, stop)
 		}
 		if !temporary {
-			return runDev(ctx, a, config, topUps, "the data stay in "+config.Dir)
+			return runDev(ctx, a, config, beside, "the data stay in "+config.Dir)
 		}
 		if flags.Changed("dir") {
 			return cli.Usagef("Give --temp or --dir, not both. --temp makes a directory of its own and removes it at the end.")
 		}
-		return temporaryDev(ctx, a, config, topUps)
+		return temporaryDev(ctx, a, config, beside)
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&config.Dir, "dir", ".ballast-dev", "`directory` for the data")
@@ -110,7 +114,8 @@ func NewDevCommand(a *cli.App) *cobra.Command {
 	flags.StringVar(&clock, "clock", "", "stop the cluster's clock at this `time`; see ballast clock advance")
 	flags.BoolVar(&temporary, "temp", false, "use a new directory, and remove it at the end")
 	flags.BoolVar(&noRestart, "no-restart", false, "do not restart members that die")
-	flags.BoolVar(&topUps, "top-ups", false, "charge for top-ups with a simulated payment processor")
+	flags.BoolVar(&beside.topUps, "top-ups", false, "charge for top-ups with a simulated payment processor")
+	flags.StringVar(&beside.workers, "workers", "", "also run the archive, top-ups and sinks of this `file`")
 	return cmd
 }
 
@@ -136,15 +141,15 @@ func parseTestTime(text string) (time.Time, error) {
 }
 
 // temporaryDev runs a cluster in a new directory, and removes that at the end.
-func temporaryDev(ctx context.Context, a *cli.App, config devcluster.Config, topUps bool) (err error) {
+func temporaryDev(ctx context.Context, a *cli.App, config devcluster.Config, beside companions) (err error) {
 	if config.Dir, err = os.MkdirTemp("", "ballast-dev-"); err != nil {
 		return err
 	}
-	return errors.Join(runDev(ctx, a, config, topUps, "the data are removed"), os.RemoveAll(config.Dir))
+	return errors.Join(runDev(ctx, a, config, beside, "the data are removed"), os.RemoveAll(config.Dir))
 }
 
 // runDev runs a cluster until ctx ends. afterwards says what becomes of its data.
-func runDev(ctx context.Context, a *cli.App, config devcluster.Config, topUps bool, afterwards string) error {
+func runDev(ctx context.Context, a *cli.App, config devcluster.Config, beside companions, afterwards string) error {
 	var err error
 	if config.Program, err = cli.FindDaemon(); err != nil {
 		return err
@@ -178,14 +183,14 @@ func runDev(ctx context.Context, a *cli.App, config devcluster.Config, topUps bo
 		return err
 	}
 	stopCharging := func() {}
-	if topUps {
+	if beside.topUps {
 		if stopCharging, err = chargeSimulated(ctx, cluster.Client(), config.Tell); err != nil {
 			cluster.Stop()
 			return err
 		}
 		config.Tell("top-ups are charged at a simulated processor: no card is charged, some are declined or get no answer")
 	}
-	err = cluster.Wait(ctx)
+	err = beside.awaitEnd(ctx, a, cluster, config.Tell)
 	stopCharging()
 	config.Tell("stopping all members")
 	cluster.Stop()

@@ -19,6 +19,8 @@ type endpointFlags struct {
 	urlFlag, variable string
 	// secretAdvice says where the secret comes from. The default is makeSecret.
 	secretAdvice string
+	// getenv has the worker's own secrets, proxy and trusted authorities. nil is os.Getenv.
+	getenv func(string) string
 
 	url, secretFile, authorizationFile string
 	allowHTTP                          bool
@@ -40,7 +42,11 @@ func (f *endpointFlags) endpoint(logger hclog.Logger) (*webhook.Endpoint, error)
 	var secrets *webhook.Secrets
 	var err error
 	source, advice := "--secret-file", cmp.Or(f.secretAdvice, makeSecret)
-	switch text := os.Getenv(f.variable); {
+	getenv := f.getenv
+	if getenv == nil {
+		getenv = os.Getenv
+	}
+	switch text := getenv(f.variable); {
 	case f.secretFile != "":
 		secrets, err = webhook.ReadSecrets(f.secretFile, logger)
 	case text != "":
@@ -55,6 +61,9 @@ func (f *endpointFlags) endpoint(logger hclog.Logger) (*webhook.Endpoint, error)
 	endpoint, err := webhook.NewEndpoint(f.url, secrets, f.allowHTTP)
 	if err != nil {
 		return nil, cli.Usagef("--%s: %v", f.urlFlag, err)
+	}
+	if err := endpoint.UseEnvironment(getenv); err != nil {
+		return nil, cli.Usagef("%v", err)
 	}
 	if f.authorizationFile != "" {
 		if err := endpoint.AuthorizeWith(f.authorizationFile, logger); err != nil {

@@ -30,7 +30,7 @@ problem needs your attention. A second sink stands by.
 for that. docs/guides/postgresql.md describes the tables.`
 
 func newSinkPostgresCommand(a *cli.App) *cobra.Command {
-	var config pgsink.Config
+	config := pgsink.Config{Env: a.Getenv}
 	var create sinkCreation
 	var show bool
 	var status string

@@ -1,12 +1,14 @@
 package workercmd
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/spf13/cobra"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/internal/outbound"
 	"github.com/ballastdb/ballast/internal/workerkind"
 	"github.com/ballastdb/ballast/workers"
 	"github.com/ballastdb/ballast/workers/broker"
@@ -65,9 +67,11 @@ func brokerCommand(a *cli.App, cmd *cobra.Command, kind string, s *broker.Securi
 		if err := sink.parse(a, cmd.Flags(), nil); err != nil {
 			return err
 		}
-		if err := check(); err != nil {
+		roots, err := outbound.Roots(a.Getenv)
+		if err = cmp.Or(check(), err); err != nil {
 			return cli.Usagef("%v", err)
 		}
+		s.Roots = roots
 		return a.Connected(func(ctx context.Context, c *client.Client, _ []string) error {
 			return sink.run(ctx, a, c, func(ctx context.Context, feed workers.Feed) error {
 				return cli.OperatorError(broker.Run(ctx, feed, sink.config, dial))

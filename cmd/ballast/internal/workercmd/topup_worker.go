@@ -25,7 +25,7 @@ docs/guides/topup-worker.md describes the two handlers.`
 
 // NewTopUpWorkerCommand returns "ballast topup worker".
 func NewTopUpWorkerCommand(a *cli.App) *cobra.Command {
-	processor := endpointFlags{urlFlag: "processor", variable: "BALLAST_PROCESSOR_SECRET"}
+	processor := endpointFlags{urlFlag: "processor", variable: "BALLAST_PROCESSOR_SECRET", getenv: a.Getenv}
 	var config topup.Config
 	var statusAddress string
 	cmd := &cobra.Command{
