@@ -1,6 +1,7 @@
 package docs
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -10,10 +11,16 @@ import (
 	"testing"
 )
 
+const citedFolders = "docs|archive|fsm|internal|migrate|sdk|server|snapshots|tests|transport"
+
 var (
 	pageLink  = regexp.MustCompile(`\]\(([^)#\s]*)(?:#([^)\s]*))?\)`)
-	cited     = regexp.MustCompile(`\bdocs/[a-z/-]+\.md\b`)
 	codeBlock = regexp.MustCompile("(?s)```.*?```")
+	heading   = regexp.MustCompile(`(?m)^#+ (.*)$`)
+	anchorTag = regexp.MustCompile(`<a id="(\w+)"></a>`)
+	notInSlug = regexp.MustCompile(`\]\([^)]*\)|[^\w -]`)
+	// cited matches a page of the manual or a design note, by its path from the repository's top.
+	cited = regexp.MustCompile(`(?:^|[^\w/.-])(?:\.\./)*((?:` + citedFolders + `)/[\w./-]+\.md(?:#[\w-]+)?)`)
 )
 
 // tracked returns the paths of the repository's files that match, from its top.
@@ -37,25 +44,62 @@ func text(t *testing.T, path string) string {
 	return string(b)
 }
 
-// TestLinksLead follows every relative link of every page to a file, and to a heading if it names
-// one. Each page must be linked from another one, or no reader finds it.
+// prose returns a page without its blocks of code.
+func prose(t *testing.T, page string) string {
+	t.Helper()
+	return codeBlock.ReplaceAllString(text(t, page), "")
+}
+
+// follow returns an error unless a link leads to a file, and to an anchor if it names one. The
+// link begins at the repository's top.
+func follow(t *testing.T, link string) error {
+	t.Helper()
+	page, anchor, _ := strings.Cut(link, "#")
+	if _, err := os.Stat(filepath.Join("../..", page)); err != nil {
+		return fmt.Errorf("%s does not exist", page)
+	}
+	if anchor != "" && !slices.Contains(anchorsOf(prose(t, page)), anchor) {
+		return fmt.Errorf("%s has no heading for #%s", page, anchor)
+	}
+	return nil
+}
+
+// anchorsOf returns the anchors that GitHub and the site give a page.
+func anchorsOf(page string) (list []string) {
+	for _, m := range heading.FindAllStringSubmatch(page, -1) {
+		list = append(list, strings.ReplaceAll(notInSlug.ReplaceAllString(strings.ToLower(m[1]), ""), " ", "-"))
+	}
+	for _, m := range anchorTag.FindAllStringSubmatch(page, -1) {
+		list = append(list, m[1])
+	}
+	return list
+}
+
+// linksOf returns a page's relative links, from the repository's top.
+func linksOf(t *testing.T, page string) (links []string) {
+	t.Helper()
+	for _, m := range pageLink.FindAllStringSubmatch(prose(t, page), -1) {
+		switch {
+		case m[1] == "":
+			links = append(links, page+"#"+m[2])
+		case !strings.Contains(m[1], ":"):
+			links = append(links, strings.TrimSuffix(filepath.Join(filepath.Dir(page), m[1])+"#"+m[2], "#"))
+		}
+	}
+	return links
+}
+
+// TestLinksLead follows every relative link of every page and design note. Each page must be
+// linked from another one, or no reader finds it.
 func TestLinksLead(t *testing.T) {
 	linked := map[string]bool{"README.md": true}
 	pages := tracked(t, "*.md")
 	for _, page := range pages {
-		for _, m := range pageLink.FindAllStringSubmatch(codeBlock.ReplaceAllString(text(t, page), ""), -1) {
-			if strings.Contains(m[1], ":") {
-				continue
-			}
-			target := page
-			if m[1] != "" {
-				target = filepath.Join(filepath.Dir(page), m[1])
-			}
+		for _, link := range linksOf(t, page) {
+			target, _, _ := strings.Cut(link, "#")
 			linked[target] = linked[target] || target != page
-			if _, err := os.Stat(filepath.Join("../..", target)); err != nil {
-				t.Errorf("%s leads to %s, which does not exist", page, m[1])
-			} else if m[2] != "" && !slices.Contains(anchors(codeBlock.ReplaceAllString(text(t, target), "")), m[2]) {
-				t.Errorf("%s leads to %s#%s: there is no such heading", page, m[1], m[2])
+			if err := follow(t, link); err != nil {
+				t.Errorf("%s has a dead link: %v", page, err)
 			}
 		}
 	}
@@ -66,13 +110,43 @@ func TestLinksLead(t *testing.T) {
 	}
 }
 
-// TestCitedPagesExist: messages, help texts and comments name pages, which may move.
+// The site makes its menus from the links of these two pages.
+func TestEveryPageIsInAMenu(t *testing.T) {
+	listed := map[string]bool{"docs/README.md": true}
+	for _, menu := range []string{"docs/README.md", "docs/runbooks/README.md"} {
+		for _, link := range linksOf(t, menu) {
+			page, _, _ := strings.Cut(link, "#")
+			listed[page] = listed[page] || strings.HasPrefix(page, filepath.Dir(menu))
+		}
+	}
+	for _, page := range tracked(t, "docs/*.md") {
+		if !listed[page] {
+			t.Errorf("%s is in no menu: list it in docs/README.md, or a runbook in docs/runbooks/README.md", page)
+		}
+	}
+}
+
+// Messages, alerts, help texts and comments name pages, which may move.
 func TestCitedPagesExist(t *testing.T) {
-	for _, file := range tracked(t, "*.go", "*.proto", "*.yaml", "*.toml", "*.sql", "*.service", "Makefile") {
-		for _, page := range cited.FindAllString(text(t, file), -1) {
-			if _, err := os.Stat(filepath.Join("../..", page)); err != nil {
-				t.Errorf("%s names %s, which does not exist", file, page)
+	for _, file := range tracked(t, ":!*.md", ":!tests/compat/testdata", ":!tests/docs/testdata", ":!tools/protocheck") {
+		for line := range strings.Lines(text(t, file)) {
+			if !strings.Contains(line, ".md") { // much faster than the pattern
+				continue
 			}
+			for _, m := range cited.FindAllStringSubmatch(line, -1) {
+				if err := follow(t, m[1]); err != nil {
+					t.Errorf("%s has a dead link: %v", file, err)
+				}
+			}
+		}
+	}
+}
+
+// The previous release's programs and alert rules still run, and print these links.
+func TestLinksOfThePreviousReleaseLead(t *testing.T) {
+	for link := range strings.FieldsSeq(text(t, "tests/docs/testdata/released-links.txt")) {
+		if err := follow(t, link); err != nil {
+			t.Errorf("the previous release prints a link that is dead: %v", err)
 		}
 	}
 }

@@ -87,12 +87,42 @@ function menu(): Section[] {
   return sections;
 }
 
-function sidebar(): DefaultTheme.SidebarItem[] {
-  return menu().map((section, i) => ({
+/** These sections have a menu of their own. All others form the manual's menu. */
+const companions = ["Recipes", "Moving in", "Reference"];
+
+function companionSections(): Section[] {
+  return companions.map((title) => {
+    const section = menu().find((found) => found.title === title);
+    if (!section) throw new Error(`docs/README.md has no section "${title}"`);
+    return section;
+  });
+}
+
+function sidebarItem(section: Section, position: number): DefaultTheme.SidebarItem {
+  return {
     text: section.title,
-    collapsed: i > 0,
+    collapsed: position > 0,
     items: section.pages.map((page) => ({ text: titleOf(page), link: `/${page}` })),
-  }));
+  };
+}
+
+/** Returns the menu for each page. The longest path that matches counts, so "/" has all other pages. */
+function sidebars(): DefaultTheme.SidebarMulti {
+  const manual = menu().filter((section) => !companions.includes(section.title));
+  const byPage: DefaultTheme.SidebarMulti = {};
+  for (const section of companionSections()) {
+    for (const page of section.pages) byPage[`/${page}`] = [sidebarItem(section, 0)];
+  }
+  return { ...byPage, "/": manual.map(sidebarItem) };
+}
+
+function navigation(): DefaultTheme.NavItem[] {
+  return [
+    { text: "Manual", link: "/" },
+    { text: "Runbooks", link: "/runbooks/README" },
+    ...companionSections().map((section) => ({ text: section.title, link: `/${section.pages[0]}` })),
+    { text: "Source", link: repository },
+  ];
 }
 
 /** Returns a page's Markdown with links that work from anywhere on the site. Code stays as it is. */
@@ -157,8 +187,8 @@ export default defineConfig({
         },
       },
     },
-    nav: [{ text: "Runbooks", link: "/runbooks/README" }, { text: "Source", link: repository }],
-    sidebar: sidebar(),
+    nav: navigation(),
+    sidebar: sidebars(),
     outline: "deep",
   },
   // The pages become modules that import Vue, and they lie outside this package.
