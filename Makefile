@@ -30,7 +30,7 @@ BUILD_FLAGS    ?= -trimpath -gcflags=all=-dwarf=false -ldflags=-w
 # The compiler and vet end soon, so they need to collect garbage only if they grow large. Their output is the same.
 RARE_GC        := '-toolexec=env GOGC=off GOMEMLIMIT=1GiB'
 SHARED_GOFLAGS := $(BUILD_FLAGS) $(RARE_GC) $(shell $(GO) env GOFLAGS)
-test test-all test-slow test-portable test-bench guards power-cuts build-simulator nemesis compat test-lab: export GOFLAGS := $(SHARED_GOFLAGS)
+test test-all test-slow test-portable test-bench guards power-cuts build-simulator nemesis compat test-lab reference: export GOFLAGS := $(SHARED_GOFLAGS)
 # Only programs get the profile. Tests gain nothing from it, and would compile longer.
 PGO            ?= $(CURDIR)/$(PROFILE)
 build build-bench bench-sentinel demo demo-redis demo-recording: export GOFLAGS := '-pgo=$(PGO)' $(SHARED_GOFLAGS)
@@ -296,6 +296,11 @@ lint-java: ## google-java-format and checkstyle, and ruff and mypy for the gener
 
 tools/site/node_modules/.package-lock.json: tools/site/package-lock.json
 	npm ci --prefix tools/site
+
+# One test at a time, because several write the same page.
+.PHONY: reference
+reference: ## Rewrite the manual's generated tables from the code
+	UPDATE_GOLDEN=1 $(GO) test -count=1 -p 1 -run '^TestReferenceOf' $$(git grep -l --untracked '^func TestReferenceOf' -- '*_test.go' | xargs dirname | sed 's|^|./|')
 
 .PHONY: docs
 docs: tools/site/node_modules/.package-lock.json ## The manual as a site with search, in dist/site; needs npm

@@ -54,8 +54,8 @@ Exit codes: 0 done, or stopped by SIGTERM or SIGINT; 1 failed: start it again;
 is wrong: correct that first. If members keep crashing, see
 docs/runbooks/every-member-crashes.md.`
 
-// run executes args and returns the exit code.
-func run(ctx context.Context, args []string, io stdio) int {
+// newRoot returns "ballastd" with its verbs. member is the verb "run".
+func newRoot(io stdio, member *cobra.Command) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "ballastd",
 		Short: "One member of a Ballast cluster",
@@ -68,16 +68,22 @@ func run(ctx context.Context, args []string, io stdio) int {
 	}
 	root.SetVersionTemplate("ballastd {{.Version}}\n")
 	root.SetFlagErrorFunc(flagError)
-	root.SetArgs(args)
 	root.SetOut(io.out)
 	root.SetErr(io.err)
 	root.CompletionOptions.HiddenDefaultCmd = true
-	log := logqueue.New(io.err)
-	defer log.Flush()
-	member := runCommand(io, log)
 	root.AddCommand(initCommand(io), member, configCommand(io), convertLogCommand(io), recoverCommand(io),
 		snapshotCommand(io), restoreCommand(io), backupCommand(io), archiveCommand(io), historyCommand(io),
 		joinLogsCommand(io), versionCommand(io), manpages.Command(failed))
+	return root
+}
+
+// run executes args and returns the exit code.
+func run(ctx context.Context, args []string, io stdio) int {
+	log := logqueue.New(io.err)
+	defer log.Flush()
+	member := runCommand(io, log)
+	root := newRoot(io, member)
+	root.SetArgs(args)
 
 	if chosen, _, _ := root.Find(args); chosen != member { // a member has its own budget
 		defer limitGarbage()()

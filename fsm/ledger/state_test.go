@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"math/big"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -345,22 +344,6 @@ func TestLedgersInBulk(t *testing.T) {
 	}
 	if err := s.CheckBooks(); err != nil {
 		t.Error(err)
-	}
-}
-
-// TestResultsDocumented: docs/reference/results.md has a row for every code, in order.
-func TestResultsDocumented(t *testing.T) {
-	doc, err := os.ReadFile("../../docs/reference/results.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	rest := string(doc)
-	for code := CodeApplied; code <= CodeNewest; code++ {
-		_, after, found := strings.Cut(rest, fmt.Sprintf("\n| %d | <a id=%q></a>%s |", code, strings.ToLower(codeNames[code]), codeNames[code]))
-		if !found {
-			t.Fatalf("no row for %d %s after the one before", code, codeNames[code])
-		}
-		rest = after
 	}
 }
 

@@ -1,10 +1,8 @@
 package conditions
 
 import (
-	"fmt"
 	"io/fs"
 	"os"
-	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -38,30 +36,6 @@ func TestRowsAreComplete(t *testing.T) {
 		}
 		if _, err := os.Stat(root + k.Runbook); err != nil {
 			t.Errorf("%s: %v", k.Name, err)
-		}
-	}
-}
-
-// The manual's table is made from the rows. UPDATE_GOLDEN=1 writes it anew.
-func TestManualHasTheRows(t *testing.T) {
-	const page = root + "docs/operating/doctor.md"
-	want := "| name | severity | when | alerts |\n|---|---|---|---|\n"
-	for _, k := range All() {
-		name := "`" + k.Name + "`"
-		if k.Runbook != "" {
-			name = fmt.Sprintf("[%s](../runbooks/%s)", name, path.Base(k.Runbook))
-		}
-		want += strings.ReplaceAll(fmt.Sprintf("| %s | %s | %s | %s |\n", name, k.Severity, k.Cause, strings.Join(k.Alerts, ", ")), "  ", " ")
-	}
-	text := read(t, page)
-	got := regexp.MustCompile(`(?m)(^\|.*\n)+`).FindString(text)
-	switch {
-	case got == want:
-	case os.Getenv("UPDATE_GOLDEN") == "":
-		t.Errorf("the table in %s differs from the rows; UPDATE_GOLDEN=1 go test writes it anew", page)
-	default:
-		if err := os.WriteFile(page, []byte(strings.Replace(text, got, want, 1)), 0o644); err != nil {
-			t.Fatal(err)
 		}
 	}
 }

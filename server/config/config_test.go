@@ -4,7 +4,6 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -121,32 +120,6 @@ func TestOtherAddressesAreAcceptedWithTLS(t *testing.T) {
 		if err != nil || got.MemberAddress != a || !got.TLS() {
 			t.Errorf("%s: %v, %v", a, got, err)
 		}
-	}
-}
-
-// Every key and its default stand in the documentation, and no others.
-func TestEveryKeyIsDocumented(t *testing.T) {
-	doc, err := os.ReadFile("../../docs/reference/configuration.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	rows := regexp.MustCompile("(?m)^\\| `([a-z_]+)` \\| ([^|]*) \\|").FindAllStringSubmatch(string(doc), -1)
-	documented := map[string]string{}
-	for _, row := range rows {
-		documented[row[1]] = strings.Trim(row[2], "` ")
-	}
-	for _, key := range Keys() {
-		want := key.Default
-		if want == "" {
-			want = "none"
-		}
-		if got, ok := documented[key.Name]; !ok || got != want {
-			t.Errorf("key %s: documented default %q, want %q", key.Name, got, want)
-		}
-		delete(documented, key.Name)
-	}
-	for name := range documented {
-		t.Errorf("%s is documented and unknown", name)
 	}
 }
 

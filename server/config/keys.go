@@ -37,13 +37,17 @@ func (k Key) optional() bool { return k.set(&Config{}, "") == nil }
 // Keys lists every setting, in the order in which people read them.
 func Keys() []Key {
 	return append([]Key{
-		{"data_dir", "", "data directory, made by ballastd init", text(func(c *Config) *string { return &c.DataDir })},
+		{
+			"data_dir", "", "data directory, made by ballastd init, or by ballastd run if peers is set",
+			text(func(c *Config) *string { return &c.DataDir }),
+		},
 		{"client_address", "127.0.0.1:7401", "host:port for clients", address(func(c *Config) *string { return &c.ClientAddress })},
 		{
 			"member_address", "127.0.0.1:7411", "host:port for other members", address(func(c *Config) *string { return &c.MemberAddress }),
 		},
 		{
-			"operator_address", "127.0.0.1:7421", "host:port for operators", address(func(c *Config) *string { return &c.OperatorAddress }),
+			"operator_address", "127.0.0.1:7421", "host:port for operators, metrics and probes",
+			address(func(c *Config) *string { return &c.OperatorAddress }),
 		},
 		{"advertise_host", "", "host at which others reach this member; none: as in each address", optional(setAdvertiseHost)},
 		{"listen_host", "", "host to listen on, such as 0.0.0.0 for all interfaces; none: as in each address", optional(setListenHost)},
@@ -57,15 +61,16 @@ func Keys() []Key {
 		{"name", "", "this member's name, for peers; none: as in the certificate", optional(setName)},
 		{"permit", "", "file:/PATH, configmap:NAME or operator: allows forming the cluster once; none: never formed", optional(setPermit)},
 		{
-			"http_address", "", "host:port for HTTP with JSON; none: HTTP is off",
+			"http_address", "", "host:port for HTTP with JSON, usually port 7431; none: HTTP is off",
 			optional(address(func(c *Config) *string { return &c.HTTPAddress })),
 		},
 		{
-			"http_idle_timeout", "2m", "how long an HTTP connection without a request stays open, 1s to 24h",
+			"http_idle_timeout", "2m", "how long an HTTP connection without a request stays open, 1s to 24h; set it above the idle " +
+				"timeouts of callers and load balancers",
 			duration(func(c *Config) *time.Duration { return &c.HTTPIdleTimeout }, time.Second, 24*time.Hour),
 		},
 		{
-			"redis_address", "", "host:port for the Redis protocol; none: the protocol is off",
+			"redis_address", "", "host:port for the Redis protocol, usually port 7441; none: the protocol is off",
 			optional(address(func(c *Config) *string { return &c.RedisAddress })),
 		},
 		{"redis_keys", "{account}", "keys that name accounts, such as balance:{account}, with commas between them", redisKeys},
@@ -96,9 +101,9 @@ func Keys() []Key {
 			}),
 		},
 		{"tls_certificate", "", "PEM file of this member's certificate", path(func(c *Config) *string { return &c.TLSCertificate })},
-		{"tls_key", "", "PEM file of its private key", path(func(c *Config) *string { return &c.TLSKey })},
+		{"tls_key", "", "PEM file of its private key, with mode 0600 or 0640", path(func(c *Config) *string { return &c.TLSKey })},
 		{
-			"http_tls_certificate", "", "PEM file of the HTTP port's own certificate and its chain; none: as tls_certificate",
+			"http_tls_certificate", "", "PEM file of the HTTP port's own certificate and its chain, from any authority; none: as tls_certificate",
 			path(func(c *Config) *string { return &c.httpCertificate }),
 		},
 		{"http_tls_key", "", "PEM file of its private key", path(func(c *Config) *string { return &c.httpKey })},
@@ -111,13 +116,15 @@ func Keys() []Key {
 		{RevisionKey, "", "any text; if it has changed since the last run, all other changes count as intended", optional(setRevision)},
 		{"log_format", "json", "json or text", oneOf(func(c *Config) *string { return &c.LogFormat }, "json", "text")},
 		{
-			"log_store", "wal", "kind of raft log: boltdb or wal; a member keeps the kind of its first start, unless you convert the log",
+			"log_store", "wal", "kind of raft log: wal (segments) or boltdb (one file, slower); a member keeps the kind of its first " +
+				"start, unless you run ballastd convert-log",
 			oneOf(func(c *Config) *string {
 				return &c.LogStore
 			}, "boltdb", "wal"),
 		},
 		{
-			"log_write_limit", "10s", "how long one write of the raft log may take before this member exits, 1s to 10m",
+			"log_write_limit", "10s", "how long one write of the raft log may take before this member exits, 1s to 10m; set it well above " +
+				"the longest stall of a healthy disk",
 			duration(func(c *Config) *time.Duration {
 				return &c.LogWriteLimit
 			}, time.Second, 10*time.Minute),
@@ -134,16 +141,18 @@ func Keys() []Key {
 			}, 50*time.Millisecond, time.Minute),
 		},
 		{
-			"clock_step_limit", "2h", "largest step of the members' clocks that log time follows by itself, 1m to 87600h, or unlimited",
+			"clock_step_limit", "2h", "largest step of the members' clocks that log time follows by itself, 1m to 87600h, or unlimited; " +
+				"give all members the same value",
 			clockStepLimit,
 		},
 		{
-			"disk_low", "auto", "free space below which the disk is low: a size such as 512MiB, 0 for never, or auto", size(func(c *Config) *int64 {
-				return &c.DiskLow
-			}),
+			"disk_low", "auto", "free space below which the disk is low: a size such as 512MiB, 0 for never, or auto, which is an " +
+				"eighth of each volume, at most 512MiB",
+			size(func(c *Config) *int64 { return &c.DiskLow }),
 		},
 		{
-			"disk_reserve", "auto", "size of the file that keeps space for recovery: a size such as 128MiB, 0 for none, or auto",
+			"disk_reserve", "auto", "size of the file that keeps space for recovery: a size such as 128MiB, 0 for none, or auto, which is a " +
+				"thirty-second of the disk, at most 128MiB",
 			size(func(c *Config) *int64 {
 				return &c.DiskReserve
 			}),

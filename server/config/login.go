@@ -29,16 +29,19 @@ type Login struct {
 
 func loginKeys() []Key {
 	return []Key{
-		{"oidc_issuer", "", "URL of the OpenID Connect provider that signs staff in to the console; none: only links do", optional(setIssuer)},
+		{"oidc_issuer", "", "URL of the OpenID Connect provider that signs staff in to the console, exactly as the provider " +
+			"writes it; none: only links do", optional(setIssuer)},
 		{"oidc_client_id", "", "the console's client id at that provider", path(func(c *Config) *string { return &c.Login.ClientID })},
-		{"oidc_client_secret_file", "", "file with the client's secret; none: it is a public client", optional(setSecretFile)},
+		{"oidc_client_secret_file", "", "file with the client's secret, read at each sign-in; none: it is a public client", optional(setSecretFile)},
 		{"oidc_ca", "", "PEM file of the certificate authorities of the provider; none: those of the system", optional(setLoginAuthorities)},
 		{"oidc_reader_groups", "", "groups that may read in the console, " +
-			"separated by commas", list(func(c *Config) *[]string { return &c.Login.ReaderGroups })},
+			"separated by commas; letter case matters", list(func(c *Config) *[]string { return &c.Login.ReaderGroups })},
 		{"oidc_writer_groups", "", "groups that may also make changes in the console, " +
 			"separated by commas", list(func(c *Config) *[]string { return &c.Login.WriterGroups })},
-		{"oidc_groups_claim", "groups", "claim with a person's groups", text(func(c *Config) *string { return &c.Login.GroupsClaim })},
-		{"oidc_name_claim", "email", "claim with the name that entries record", text(func(c *Config) *string { return &c.Login.NameClaim })},
+		{"oidc_groups_claim", "groups", "claims with a person's groups, " +
+			"separated by commas", text(func(c *Config) *string { return &c.Login.GroupsClaim })},
+		{"oidc_name_claim", "email", "claim with the name that entries record; choose one that people cannot " +
+			"change themselves", text(func(c *Config) *string { return &c.Login.NameClaim })},
 		{
 			"oidc_scopes", "", "scopes to ask for beside openid, with commas; none: email, profile, and groups if the provider has it",
 			list(func(c *Config) *[]string { return &c.Login.Scopes }),

@@ -2,8 +2,8 @@
 // instruments that the hot paths write, and a collector that reads everything else at each scrape.
 // It also serves the pages that monitoring reads: metrics, liveness, readiness and profiles.
 //
-// Names never change: docs/reference/metrics.md lists them, and a test compares that page with this
-// table and the live registry.
+// Names never change. The table in docs/reference/metrics.md is generated from the definitions, and
+// a test compares them with the live registry.
 package metrics
 
 import "github.com/prometheus/client_golang/prometheus"

@@ -2,7 +2,6 @@ package metrics_test
 
 import (
 	"net/http/httptest"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -24,30 +23,6 @@ import (
 	"github.com/ballastdb/ballast/server/metrics"
 	"github.com/ballastdb/ballast/server/status"
 )
-
-// The page names every metric with its labels, and nothing that does not exist.
-func TestPageListsEveryMetric(t *testing.T) {
-	page, err := os.ReadFile("../../docs/reference/metrics.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	table := regexp.MustCompile(`(?m)^\| to see .*\n(\|.*\n)+`).Find(page)
-	var listed, defined []string
-	for _, m := range regexp.MustCompile("`([a-z_{,}]+)`").FindAllSubmatch(table, -1) {
-		listed = append(listed, "ballast_"+string(m[1]))
-	}
-	for _, d := range metrics.Definitions() {
-		if len(d.Labels) > 0 {
-			d.Name += "{" + strings.Join(d.Labels, ",") + "}"
-		}
-		defined = append(defined, d.Name)
-	}
-	slices.Sort(listed)
-	slices.Sort(defined)
-	if !slices.Equal(listed, defined) {
-		t.Errorf("docs/reference/metrics.md has\n%q\nthe code has\n%q", listed, defined)
-	}
-}
 
 // everything are facts of a member of which all parts have something to tell.
 func everything() status.Facts {

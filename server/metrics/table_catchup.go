@@ -37,7 +37,7 @@ func catchUpTable() []scrapedMetric {
 		gauge("ballast_lag_seconds", "How many seconds this member's state is behind the leader's, in log time. If it has no state yet: "+
 			"the age of the leader's oldest log entry.", known(func(s *status.ProgressFacts) float64 { return s.Lag.Seconds() })),
 		gauge("ballast_install_pages", "Pages of the snapshot that this member is receiving or loading: all (total), finished (done), "+
-			"and those of the finished ones that it already had (reused). 0 if there is none.", func(f *status.Facts, tell emitFunc) {
+			"and finished ones that it already had (reused). 0 if there is none.", func(f *status.Facts, tell emitFunc) {
 			i := f.Install
 			if i == nil {
 				i = &status.InstallFacts{}

@@ -99,9 +99,8 @@ func integrityTable() []scrapedMetric {
 			journal(func(j *status.JournalFacts) float64 { return float64(j.MissingBytes) })),
 		gauge("ballast_journal_filled_bytes", "Bytes fetched so far for the journal gap that is being filled.",
 			journal(func(j *status.JournalFacts) float64 { return float64(j.Filled) })),
-		gauge("ballast_digest_verdict", "Result of the last comparison of the members' states: 1 for the current result, 0 for the others. "+
-			"agreed: this member has the same state as the majority. outvoted: its state differs, and it stops. no_majority: "+
-			"no state has a majority, and writes have stopped. Missing before the first comparison.", func(f *status.Facts, tell emitFunc) {
+		gauge("ballast_digest_verdict", "1 for the verdict on this member's state: agreed, outvoted (the member stops) or "+
+			"no_majority (writes stop). Missing before the first comparison. See docs/runbooks/diverged.md.", func(f *status.Facts, tell emitFunc) {
 			if f.Verdict == nil {
 				return
 			}

@@ -77,7 +77,7 @@ func TestPagesOfAMember(t *testing.T) {
 	for line := range strings.SplitSeq(text, "\n") {
 		name, isType := strings.CutPrefix(line, "# TYPE ballast_")
 		if name, _, _ = strings.Cut(name, " "); isType && !known["ballast_"+name] {
-			t.Errorf("ballast_%s is not in docs/reference/metrics.md", name)
+			t.Errorf("ballast_%s is not in metrics.Definitions", name)
 		}
 	}
 	for _, want := range []string{

@@ -8,9 +8,9 @@ import (
 	"github.com/ballastdb/ballast/fsm/format"
 )
 
-// The table of kinds decides what is refused while memory is low, and three pages repeat it.
+// The table of kinds decides what is refused while memory is low, and two pages repeat it.
 func TestPagesListWhatLowMemoryRefuses(t *testing.T) {
-	for _, page := range []string{"docs/runbooks/memory-low.md", "docs/reference/results.md", "internal/resources/README.md"} {
+	for _, page := range []string{"docs/runbooks/memory-low.md", "internal/resources/README.md"} {
 		text, err := os.ReadFile("../../" + page)
 		if err != nil {
 			t.Fatal(err)

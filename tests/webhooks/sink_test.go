@@ -1,7 +1,6 @@
 package webhooks
 
 import (
-	"bytes"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
@@ -260,14 +259,7 @@ func testRejected(b *bank, name string) {
 
 	b.start(b.reader, "sink", "failed", name).WantExit(0, fmt.Sprint(bad), fmt.Sprint(worse), "credit", "rejected-a", "422")
 	b.start(b.operator, "sink", "delete", name).WantExit(1, "has given up on delivering 2 events")
-	page, err := os.ReadFile("../../docs/reference/metrics.md")
-	must(b.t, err)
 	metrics := string(get(b.t, "http://"+address+"/metrics"))
-	for line := range strings.Lines(metrics) {
-		if metric, is := strings.CutPrefix(line, "# TYPE "); is && !bytes.Contains(page, []byte("`"+strings.Fields(metric)[0]+"`")) {
-			b.t.Errorf("docs/reference/metrics.md lacks %s", metric)
-		}
-	}
 	if !strings.Contains(metrics, "\nballast_sink_failed_events 2\n") {
 		b.t.Error(metrics)
 	}

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -184,13 +183,5 @@ func TestWorkerHasMetrics(t *testing.T) {
 		})
 		runLow("fails")
 		b.until("the failure is reported", func() bool { return strings.Contains(string(get(b.t, "http://"+address+"/status")), "answered 500") })
-
-		page, err := os.ReadFile("../../docs/reference/metrics.md")
-		must(b.t, err)
-		for line := range strings.Lines(metrics) {
-			if metric, is := strings.CutPrefix(line, "# TYPE "); is && !strings.Contains(string(page), "`"+strings.Fields(metric)[0]+"`") {
-				b.t.Errorf("docs/reference/metrics.md lacks %s", metric)
-			}
-		}
 	})
 }

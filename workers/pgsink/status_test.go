@@ -4,7 +4,6 @@ import (
 	"errors"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"strings"
 	"testing"
 
@@ -29,15 +28,6 @@ func TestSightTells(t *testing.T) {
 	for _, want := range []string{"ballast_sink_behind_entries 7\n", "ballast_sink_waiting 0\n", "ballast_sink_position 5\n"} {
 		if text := get("/metrics"); !strings.Contains(text, want) {
 			t.Errorf("no %s in\n%s", want, text)
-		}
-	}
-	page, err := os.ReadFile("../../docs/reference/metrics.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for line := range strings.Lines(get("/metrics")) {
-		if name, is := strings.CutPrefix(line, "# TYPE "); is && !strings.Contains(string(page), "`"+strings.Fields(name)[0]+"`") {
-			t.Errorf("docs/reference/metrics.md lacks %s", name)
 		}
 	}
 }

@@ -102,9 +102,10 @@ func noteWriting(ctx context.Context, a *cli.App, c *client.Client) {
 func newSnapshotListCommand(a *cli.App) *cobra.Command {
 	var dir string
 	cmd := &cobra.Command{
-		Use:     "list [--data-dir DIR]",
-		Short:   "List every member's newest snapshot",
-		Long:    "List every member's newest snapshot. Members take them at the same points of the log.",
+		Use:   "list [--data-dir DIR]",
+		Short: "List every member's newest snapshot",
+		Long: "List every member's newest snapshot. Members take them at the same points of the log. BYTES is the size of its " +
+			"compressed pages. PACK BYTES is the size of their files, which may also hold outdated pages.",
 		Example: "  ballast snapshot list",
 		Args:    cli.Args(),
 	}

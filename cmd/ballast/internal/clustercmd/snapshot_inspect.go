@@ -33,7 +33,7 @@ func newSnapshotInspectCommand(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "inspect [MEMBER]",
 		Short:   "Show what is in a member's newest snapshot",
-		Long:    "Show the tables and files of a member's newest snapshot. docs/internals explains them.",
+		Long:    "Show the tables and files of a member's newest snapshot. The design notes in docs/architecture.md explain them.",
 		Example: "  ballast snapshot inspect node-2\n  ballast snapshot inspect --data-dir /var/lib/ballast/data",
 	}
 	return inspectionCommand(a, cmd, false, func(ctx context.Context, c *client.Client, list []client.MemberStatus) error {
