@@ -7,10 +7,6 @@ import (
 	"github.com/ballastdb/ballast/internal/tlsauth"
 )
 
-// certificateNotice is how long before its end a certificate is reported, but only in the last
-// eighth of its life. The alert for members has the same limits.
-const certificateNotice = 14 * 24 * time.Hour
-
 // endsSoon returns when the chain in a file ends, in Unix nanoseconds, if that is soon.
 // Otherwise it returns 0, also without a readable certificate. The file lacks the root, whose end
 // the members report for each caller.
@@ -24,7 +20,7 @@ func endsSoon(file string) int64 {
 		return 0
 	}
 	own := tlsauth.ChainOf(list).FirstToEnd()
-	if time.Until(own.NotAfter) >= min(certificateNotice, own.NotAfter.Sub(own.NotBefore)/8) {
+	if time.Until(own.NotAfter) >= tlsauth.WarningPeriod(own.NotAfter.Sub(own.NotBefore)) {
 		return 0
 	}
 	return own.NotAfter.UnixNano()

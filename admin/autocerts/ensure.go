@@ -48,6 +48,8 @@ type Plan struct {
 	Cluster      uuid.UUID
 	Authority    Place
 	Certificates []Certificate
+	// Early also renews certificates that are not due, unless they are less than a day old.
+	Early bool
 }
 
 // Apply makes and renews what the plan needs, and reports each change. After an interruption, the
@@ -66,7 +68,7 @@ func (p Plan) Apply(ctx context.Context, now time.Time, report func(change strin
 	}
 	for _, c := range p.Certificates {
 		c.Identity.Cluster = cluster
-		if err := c.apply(ctx, authority, now, report); err != nil {
+		if err := c.apply(ctx, authority, now, p.Early, report); err != nil {
 			return fmt.Errorf("%s: %w", c.Place, err)
 		}
 	}
@@ -109,7 +111,7 @@ func (p Plan) authority(ctx context.Context, now time.Time, report func(string))
 	return authority, nil
 }
 
-func (c Certificate) apply(ctx context.Context, authority *pki.Authority, now time.Time, report func(string)) error {
+func (c Certificate) apply(ctx context.Context, authority *pki.Authority, now time.Time, early bool, report func(string)) error {
 	files, err := c.Place.Load(ctx)
 	if err != nil {
 		return err
@@ -125,7 +127,8 @@ func (c Certificate) apply(ctx context.Context, authority *pki.Authority, now ti
 	if err := old.CheckSignatureFrom(authority.Certificate()); err != nil {
 		return fmt.Errorf("the certificate is from another authority; delete the certificate to get a new one: %w", err)
 	}
-	if c.describes(old) && !pki.Due(old, authority.Certificate(), now) {
+	gainsADay := now.Sub(old.NotBefore) > 24*time.Hour && old.NotAfter.Before(authority.Certificate().NotAfter)
+	if c.describes(old) && !(early && gainsADay) && !pki.Due(old, authority.Certificate(), now) {
 		return nil
 	}
 	renewed, err := authority.Reissue(c.Request, files[keyFile], now)

@@ -78,6 +78,16 @@ func TestMakesWhatIsMissingAndRenewsWhatIsOld(t *testing.T) {
 	}
 }
 
+func TestAnEarlyRenewalSparesNewCertificates(t *testing.T) {
+	p, now := plan(t.TempDir()), time.Now()
+	p.Early = true
+	apply(t, p, now, "made issued issued")
+	apply(t, p, now.Add(time.Hour), "")
+	apply(t, p, now.Add(2*day), "renewed renewed")
+	apply(t, p, now.Add(pki.DefaultAuthorityLife-9*day), "renewed renewed")
+	apply(t, p, now.Add(pki.DefaultAuthorityLife-day), "")
+}
+
 func TestDoesNotRenewInVainWhenTheAuthorityEnds(t *testing.T) {
 	p, now := plan(t.TempDir()), time.Now()
 	apply(t, p, now, "made issued issued")

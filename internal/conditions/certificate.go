@@ -3,6 +3,8 @@ package conditions
 import (
 	"fmt"
 	"time"
+
+	"github.com/ballastdb/ballast/internal/tlsauth"
 )
 
 const day = 24 * time.Hour
@@ -19,7 +21,7 @@ func OfCertificate(begins, ends, now time.Time) []Condition {
 			"and of the machine that issued it").CriticalIf(true)}
 	case left <= 0:
 		return []Condition{CertificateEnded.New("its certificate %s: existing connections continue, new ones are refused", Expiry(left))}
-	case left < min(life/4, 30*day):
+	case left < tlsauth.WarningPeriod(life):
 		return []Condition{CertificateEnding.New("its certificate %s", Expiry(left)).CriticalIf(left < min(life/16, 7*day))}
 	}
 	return nil

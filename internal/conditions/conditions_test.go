@@ -117,8 +117,9 @@ func TestCertificateMarginsShrinkWithAShortLife(t *testing.T) {
 		life, left time.Duration
 		want       string
 	}{
-		{365 * day, 31 * day, ""},
-		{365 * day, 29 * day, "warning certificate-ending"},
+		{90 * day, 29 * day, ""}, // cert-manager has just become due
+		{365 * day, 61 * day, ""},
+		{365 * day, 59 * day, "warning certificate-ending"},
 		{365 * day, 6 * day, "critical certificate-ending"},
 		{365 * day, -time.Minute, "critical certificate-ended"},
 		{16 * time.Hour, 5 * time.Hour, ""},

@@ -10,8 +10,9 @@ import (
 const day = 24 * time.Hour
 
 // WarningPeriod returns how long before its end a certificate with this life causes a warning: a
-// quarter of its life, at most 30 days. Automatic renewal usually comes when a third is left.
-func WarningPeriod(life time.Duration) time.Duration { return min(life/4, 30*day) }
+// quarter of its life, at most 60 days. Automatic renewal usually comes when a third is left. The
+// alert BallastCertificateEnding has the same limits.
+func WarningPeriod(life time.Duration) time.Duration { return min(life/4, 60*day) }
 
 // AnnouncedFrom returns from when members announce the end of a caller's certificate. As for a
 // token, that is in the last quarter of its life, and at most 14 days before its end.

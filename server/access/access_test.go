@@ -2,11 +2,9 @@ package access_test
 
 import (
 	"context"
-	"maps"
 	"net"
 	"net/http/httptest"
-	"os"
-	"regexp"
+	"path"
 	"slices"
 	"strings"
 	"testing"
@@ -56,57 +54,22 @@ func TestTableHasEveryCall(t *testing.T) {
 	}
 }
 
-var documentedRow = regexp.MustCompile("(?m)^\\| `([\\w.]+)` \\| ([\\w, ]+) \\| ([a-z, ]+) \\| (yes|no) \\|$")
-
-// documented returns the rules in docs/reference/access.md.
-func documented(t *testing.T) map[string]map[string]bool {
-	t.Helper()
-	document, err := os.ReadFile("../../docs/reference/access.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	includes := map[string][]string{
-		"anybody": {"charger", "reader", "writer", "operator"},
-		"reader":  {"reader", "writer", "operator"}, "writer": {"writer", "operator"}, "operator": {"operator"}, "member": nil,
-		"archiver":        {"archiver", "operator"},
-		"reader, charger": {"charger", "reader", "writer", "operator"}, "writer, charger": {"charger", "writer", "operator"},
-	}
-	rows := map[string]map[string]bool{}
-	for _, row := range documentedRow.FindAllStringSubmatch(string(document), -1) {
-		roles, known := includes[row[3]]
-		if !known {
-			t.Fatalf("%s: unknown role %q", row[1], row[3])
-		}
-		may := map[string]bool{"member": row[4] == "yes"}
-		for _, role := range roles {
-			may[role] = true
-		}
-		for name := range strings.SplitSeq(row[2], ", ") {
-			may := maps.Clone(may)
-			rows["/"+row[1]+"/"+name] = may
-			forArchivers := name == "Status" || name == "ReportWorker" || name == "GetPrecautions"
-			may["archiver"] = may["archiver"] || forArchivers || row[3] == "anybody"
-		}
-	}
-	return rows
+var roles = []tlsauth.Role{
+	tlsauth.Reader, tlsauth.Writer, tlsauth.Operator, tlsauth.Member, tlsauth.Archiver, tlsauth.Charger, tlsauth.Worker,
 }
 
-// Every call by every role, over real connections, is answered as docs/reference/access.md says.
+// Every call by every role, over real connections, is answered as the rules say.
 func TestWhoMayCallWhat(t *testing.T) {
 	c := newCluster(t)
 	address := c.serve()
-	rows := documented(t)
-	for _, role := range []tlsauth.Role{tlsauth.Reader, tlsauth.Writer, tlsauth.Operator, tlsauth.Member, tlsauth.Archiver, tlsauth.Charger} {
+	rules := access.Rules()
+	for _, role := range roles {
 		conn := c.connect(address, role)
 		for _, method := range described() {
 			t.Run(role.String()+method, func(t *testing.T) {
-				may, isDocumented := rows[method]
-				if !isDocumented {
-					t.Fatal("docs/reference/access.md does not say who may make this call")
-				}
 				err := call(t, conn, method)
 				s := status.Convert(err)
-				if may[role.String()] {
+				if rules[method].Allows(role) {
 					if s.Code() != codes.Aborted || s.Message() != "reached by "+role.String()+" x" {
 						t.Fatalf("refused: %v", err)
 					}
@@ -122,43 +85,34 @@ func TestWhoMayCallWhat(t *testing.T) {
 			t.Errorf("%s: a call that does not exist: %v", role, err)
 		}
 	}
-	if len(rows) != len(described()) {
-		t.Errorf("docs/reference/access.md has %d calls, there are %d", len(rows), len(described()))
+}
+
+func TestWhoMayLookAtWhat(t *testing.T) {
+	guard := access.NewGuard(hclog.NewNullLogger())
+	for page, rule := range access.Pages() {
+		request := httptest.NewRequest("GET", page, nil)
+		for _, role := range roles {
+			if err := guard.CheckPage(request, tlsauth.Identity{Role: role}, nil); (err == nil) != rule.Allows(role) {
+				t.Errorf("%s by %s: %v", page, role, err)
+			}
+		}
+		if err := guard.CheckPage(request, tlsauth.Identity{}, context.Canceled); (err == nil) != rule.Public {
+			t.Errorf("%s without a certificate: %v", page, err)
+		}
 	}
 }
 
-var documentedPage = regexp.MustCompile("(?m)^\\| `GET (/[^`]+)`[^|]*\\| ([a-z]+) \\| (yes|no) \\|$")
-
-// Every page by every role is answered as docs/reference/access.md says.
-func TestWhoMayLookAtWhat(t *testing.T) {
-	document, err := os.ReadFile("../../docs/reference/access.md")
-	if err != nil {
-		t.Fatal(err)
+// The reference shows every role's calls. This test names the few that a worker has beyond reading.
+func TestAWorkerMayCallLittleMoreThanAReader(t *testing.T) {
+	var more []string
+	for method, rule := range access.Rules() {
+		if rule.Allows(tlsauth.Worker) && !rule.Allows(tlsauth.Reader) {
+			more = append(more, path.Base(method))
+		}
 	}
-	guard := access.NewGuard(hclog.NewNullLogger())
-	rows := documentedPage.FindAllStringSubmatch(string(document), -1)
-	if len(rows) != len(access.Pages()) {
-		t.Errorf("docs/reference/access.md has %d pages, there are %d", len(rows), len(access.Pages()))
-	}
-	for _, row := range rows {
-		public := row[2] == "anybody"
-		least, err := tlsauth.Reader, error(nil)
-		if !public {
-			least, err = tlsauth.ParseRole(row[2])
-		}
-		if _, ok := access.Pages()[row[1]]; !ok || err != nil {
-			t.Errorf("%s: is it a page? %v", row[1], err)
-		}
-		for _, role := range []tlsauth.Role{tlsauth.Reader, tlsauth.Writer, tlsauth.Operator, tlsauth.Member} {
-			may := role.Includes(least) || role == tlsauth.Member && row[3] == "yes"
-			err := guard.CheckPage(httptest.NewRequest("GET", row[1], nil), tlsauth.Identity{Role: role}, nil)
-			if (err == nil) != may {
-				t.Errorf("%s by %s: %v", row[1], role, err)
-			}
-		}
-		if (guard.CheckPage(httptest.NewRequest("GET", row[1], nil), tlsauth.Identity{}, context.Canceled) == nil) != public {
-			t.Errorf("%s: public %v, and a caller without a certificate gets something else", row[1], public)
-		}
+	slices.Sort(more)
+	if want := "GetPrecautions LeaseTopUps ReadLog ReadSnapshot Submit SubmitStream"; strings.Join(more, " ") != want {
+		t.Errorf("a worker may also call %q, want %s", more, want)
 	}
 }
 

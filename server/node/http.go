@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"slices"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -127,7 +128,8 @@ func (p *process) httpCertificateConditions() []conditions.Condition {
 		return nil
 	}
 	c := p.Config.HTTPCertificate.FirstToEnd()
-	if left := c.NotAfter.Sub(p.timeOfDay()); left < tlsauth.WarningPeriod(c.NotAfter.Sub(c.NotBefore)) {
+	const publicRenewal = 30 * 24 * time.Hour // public authorities renew about this long before the end
+	if left := c.NotAfter.Sub(p.timeOfDay()); left < min(tlsauth.WarningPeriod(c.NotAfter.Sub(c.NotBefore)), publicRenewal) {
 		return []conditions.Condition{conditions.HTTPCertificateEnding.New("the certificate of its HTTP port %s", conditions.Expiry(left))}
 	}
 	return nil

@@ -263,7 +263,7 @@ groups:
         for: 15m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} was restored under another id: top-ups and webhooks wait until an operator allows them"
+          summary: "{{ $labels.instance }} was restored: top-ups and events wait until an operator finishes the restore"
           runbook: docs/runbooks/restore-from-backup.md#before-callers-come-back
       - alert: BallastLostNumbers
         expr: ballast_lost_number_refused{job="ballast"} == 1
@@ -273,14 +273,14 @@ groups:
           summary: "{{ $labels.instance }} has refused a reversal or a chargeback by a number that a restore has left in doubt"
           runbook: docs/runbooks/restore-from-backup.md#a-call-by-number-is-refused
       - alert: BallastCertificateEnding
-        # Two weeks before the end, but not before the last eighth of a short life.
+        # Two months before the end, but not before the last quarter of a short life.
         expr: >-
-          ballast_certificate_left_seconds{job="ballast"} < 14 * 24 * 3600
-          unless ballast_certificate_left_seconds{job="ballast"} > ballast_certificate_life_seconds{job="ballast"} / 8
+          ballast_certificate_left_seconds{job="ballast"} < 60 * 24 * 3600
+          unless ballast_certificate_left_seconds{job="ballast"} > ballast_certificate_life_seconds{job="ballast"} / 4
         for: 0m
         labels: {severity: ticket}
         annotations:
-          summary: "the certificate of {{ $labels.instance }} expires soon"
+          summary: "the certificate of {{ $labels.instance }} expires soon; with a plan, run ballast cluster apply"
           runbook: docs/runbooks/certificate-ending.md#what-it-looks-like
       - alert: BallastTokenEnding
         expr: min by (job, token) (ballast_token_left_seconds{job="ballast"}) < 14 * 24 * 3600
@@ -318,7 +318,7 @@ groups:
         for: 0m
         labels: {severity: ticket}
         annotations:
-          summary: "the certificate of the worker {{ $labels.kind }} {{ $labels.worker }} expires soon"
+          summary: "the certificate of the worker {{ $labels.kind }} {{ $labels.worker }} expires soon; with a plan, run ballast cluster apply"
           runbook: docs/runbooks/certificate-ending.md#what-it-looks-like
       - alert: BallastWorkerFailing
         expr: >-

@@ -2,11 +2,14 @@ rule_files: [../../../deploy/alerts/ballast.yaml]
 tests:
   - interval: 1m
     input_series:
-      # A year, with 13 and 15 days left.
+      # A year, with 59 and 61 days left.
       - {series: 'ballast_certificate_life_seconds{job="ballast", instance="year-late"}', values: "31536000"}
-      - {series: 'ballast_certificate_left_seconds{job="ballast", instance="year-late"}', values: "1123200"}
+      - {series: 'ballast_certificate_left_seconds{job="ballast", instance="year-late"}', values: "5097600"}
       - {series: 'ballast_certificate_life_seconds{job="ballast", instance="year"}', values: "31536000"}
-      - {series: 'ballast_certificate_left_seconds{job="ballast", instance="year"}', values: "1296000"}
+      - {series: 'ballast_certificate_left_seconds{job="ballast", instance="year"}', values: "5270400"}
+      # 90 days, with 29 left: cert-manager has just become due.
+      - {series: 'ballast_certificate_life_seconds{job="ballast", instance="quarter"}', values: "7776000"}
+      - {series: 'ballast_certificate_left_seconds{job="ballast", instance="quarter"}', values: "2505600"}
       # A day, with 2 and 8 hours left.
       - {series: 'ballast_certificate_life_seconds{job="ballast", instance="day-late"}', values: "86400"}
       - {series: 'ballast_certificate_left_seconds{job="ballast", instance="day-late"}', values: "7200"}

@@ -19,8 +19,9 @@ import (
 	"github.com/ballastdb/ballast/internal/tlsauth"
 )
 
-const certsEnsureHelp = `Create the authority and the certificates that are missing. Renew a certificate if less than a third ` +
-	`of its life is left, or if it lacks a host or has another role. Keys never change, and you can repeat the command at any time.
+const certsEnsureHelp = `Create the authority and the certificates that are missing. Renew a certificate if it is more than a day old, ` +
+	`or if it lacks a host or has another role. With --every, later checks renew a certificate when a third of its life is left. ` +
+	`Keys never change, and you can repeat the command at any time.
 
 Each member and client gets ca.crt, tls.crt and tls.key: in the directory OUT/NAME or, with --ca-secret, in the Kubernetes ` +
 	`Secret NAME-tls. The Helm chart and the Compose file run this command.`
@@ -143,9 +144,10 @@ func (f ensureFlags) requests() (requests []pki.Request, err error) {
 }
 
 // ensureCertificates applies the plan once or, with an interval, until ctx ends. An error ends it,
-// so that whatever supervises the process shows the failure.
+// so that whatever supervises the process shows the failure. An upgrade starts the process anew,
+// and so renews the certificates.
 func ensureCertificates(ctx context.Context, a *cli.App, plan autocerts.Plan, every time.Duration) error {
-	for {
+	for plan.Early = true; ; plan.Early = false {
 		err := plan.Apply(ctx, time.Now(), func(change string) { a.Note("%s", change) })
 		if err != nil || every == 0 {
 			return err
