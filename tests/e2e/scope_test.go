@@ -66,6 +66,7 @@ func TestScopesAtEveryDoor(t *testing.T) {
 	s.tryAll("a session", staff, s.doorsOf(session))
 	s.checkReservedHolds(certified)
 	s.checkCommands(program)
+	s.checkWorker()
 
 	_, err := certified.Debit(ctx, "ann", 1, client.WithReference(limits.StandbyReference))
 	wantRefused(t, err, codes.PermissionDenied, "role writer")
