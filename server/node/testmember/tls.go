@@ -23,6 +23,7 @@ type Secured struct {
 	Trust *tls.Config
 
 	ca, address string
+	issue       func(role tlsauth.Role, name string, hosts ...string) (certificate, key string)
 }
 
 // StartWithTLS is StartAt for a member that checks its callers, as in production.
@@ -49,13 +50,25 @@ func StartWithTLS(t testing.TB, version uint32, host string, settings map[string
 	trust.RootCAs.AppendCertsFromPEM(trusted)
 	certificate, key := issue(tlsauth.Operator, "ops")
 	operator := run(t, version, initialise(t, cluster, host, flags), client.WithTLS(ca, certificate, key))
-	return Secured{Operator: operator, Trust: trust, ca: ca, address: testaddr.Of(host, 7401)}
+	return Secured{Operator: operator, Trust: trust, ca: ca, address: testaddr.Of(host, 7401), issue: issue}
 }
 
 // Connect returns a client that has a token.
 func (s Secured) Connect(t testing.TB, token client.Token) *client.Client {
 	t.Helper()
-	c, err := client.New([]string{s.address}, client.WithToken(s.ca, token), client.WithoutChargesDir())
+	return s.connect(t, client.WithToken(s.ca, token))
+}
+
+// Certified returns a client that has a new certificate.
+func (s Secured) Certified(t testing.TB, role tlsauth.Role, name string) *client.Client {
+	t.Helper()
+	certificate, key := s.issue(role, name)
+	return s.connect(t, client.WithTLS(s.ca, certificate, key))
+}
+
+func (s Secured) connect(t testing.TB, credentials client.Option) *client.Client {
+	t.Helper()
+	c, err := client.New([]string{s.address}, credentials, client.WithoutChargesDir())
 	must(t, err)
 	t.Cleanup(func() { _ = c.Close() })
 	return c

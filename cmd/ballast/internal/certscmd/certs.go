@@ -168,7 +168,7 @@ func viewFile(path, ca string, now time.Time) ([]certificateView, error) {
 // NewCertsCommand returns "ballast certs" with its verbs.
 func NewCertsCommand(a *cli.App) *cobra.Command {
 	return cli.Noun("certs", "Create, renew and show certificates", newCertsCACommand(a), newCertsIssueCommand(a), newCertsRenewCommand(a),
-		newCertsEnsureCommand(a), newCertsShowCommand(a))
+		newCertsEnsureCommand(a), newCertsShowCommand(a), newCertsHandOverCommand(a))
 }
 
 func newCertsCACommand(a *cli.App) *cobra.Command {

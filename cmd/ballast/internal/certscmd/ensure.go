@@ -28,10 +28,10 @@ Each member and client gets ca.crt, tls.crt and tls.key: in the directory OUT/NA
 
 // ensureFlags say which certificates must exist, and where.
 type ensureFlags struct {
-	authority, out, clientsOut, secret, cluster string
-	members, sharedHosts, clients               []string
-	life                                        int
-	every                                       time.Duration
+	authority, out, clientsOut, workersOut, secret, cluster string
+	members, sharedHosts, clients                           []string
+	life                                                    int
+	every                                                   time.Duration
 }
 
 func newCertsEnsureCommand(a *cli.App) *cobra.Command {
@@ -55,6 +55,7 @@ func newCertsEnsureCommand(a *cli.App) *cobra.Command {
 	flags.StringVar(&f.authority, "ca-dir", "", "`directory` of the authority")
 	flags.StringVar(&f.out, "out", "", "`directory` for the certificates")
 	flags.StringVar(&f.clientsOut, "clients-out", "", "`directory` for those of clients (default: --out)")
+	flags.StringVar(&f.workersOut, "workers-out", "", "`directory` for those of workers (default: as clients)")
 	flags.StringVar(&f.secret, "ca-secret", "", "in a pod: `name` of the authority's Secret")
 	flags.StringVar(&f.cluster, "cluster-id", "", "`UUID` of a new authority's cluster (default: random)")
 	flags.StringArrayVar(&f.members, "member", nil, "a member, as `NAME=HOST`; can be repeated")
@@ -67,7 +68,7 @@ func newCertsEnsureCommand(a *cli.App) *cobra.Command {
 
 func (f ensureFlags) plan() (plan autocerts.Plan, err error) {
 	inDirectories := f.authority != "" && f.out != "" && f.secret == ""
-	inSecrets := f.secret != "" && f.authority+f.out+f.clientsOut == ""
+	inSecrets := f.secret != "" && f.authority+f.out+f.clientsOut+f.workersOut == ""
 	if !inDirectories && !inSecrets {
 		return plan, cli.Usagef("give either --ca-dir and --out, or --ca-secret")
 	}
@@ -104,6 +105,9 @@ func (f ensureFlags) plan() (plan autocerts.Plan, err error) {
 func (f ensureFlags) directory(who tlsauth.Identity) autocerts.Place {
 	if who.Role == tlsauth.Member {
 		return autocerts.Directory(filepath.Join(f.out, who.Name))
+	}
+	if who.Role == tlsauth.Worker && f.workersOut != "" {
+		return autocerts.Directory(filepath.Join(f.workersOut, who.Name))
 	}
 	return autocerts.Directory(filepath.Join(cmp.Or(f.clientsOut, f.out), who.Name))
 }

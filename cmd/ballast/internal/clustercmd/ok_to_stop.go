@@ -17,14 +17,17 @@ import (
 	"github.com/ballastdb/ballast/admin/upgrade"
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/internal/feature"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/spare"
 	"github.com/ballastdb/ballast/internal/version"
 	"github.com/ballastdb/ballast/internal/wait"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
 func newClusterOKToStopCommand(a *cli.App) *cobra.Command {
 	var rollout []string
+	var workerRole bool
 	cmd := &cobra.Command{
 		Use:   "ok-to-stop [NAME]",
 		Short: "Check that writes go on if a member stops now",
@@ -43,10 +46,14 @@ func newClusterOKToStopCommand(a *cli.App) *cobra.Command {
 			a.Note("the rollout may begin: this is a first install, because there are no certificates yet")
 			return nil
 		}
-		return a.Connected(func(ctx context.Context, c *client.Client, _ []string) error { return awaitRollout(ctx, a, c, rollout) })(cmd, args)
+		return a.Connected(func(ctx context.Context, c *client.Client, _ []string) error {
+			return awaitRollout(ctx, a, c, rollout, workerRole)
+		})(cmd, args)
 	}
 	cmd.Flags().StringSliceVar(&rollout, "rollout", nil, "for the chart's hook: the `names` of the members that a rollout keeps")
 	cmd.Flags().Lookup("rollout").Hidden = true
+	cmd.Flags().BoolVar(&workerRole, "worker-role", false, "for the chart's hook: the rollout gives workers the role worker")
+	cmd.Flags().Lookup("worker-role").Hidden = true
 	return cmd
 }
 
@@ -84,11 +91,15 @@ func showOKToStop(a *cli.App, answers []client.MemberStatus, args []string) erro
 
 // awaitRollout waits up to --timeout for a spare. A cluster that reports being down by then
 // passes, because the rollout may be its repair. Silence proves nothing: the hook may be cut off.
-func awaitRollout(ctx context.Context, a *cli.App, c *client.Client, kept []string) error {
+func awaitRollout(ctx context.Context, a *cli.App, c *client.Client, kept []string, workerRole bool) error {
 	for end := time.Now().Add(a.Timeout); ; {
 		answers := cli.LookAround(ctx, c)
 		if err := upgrade.CheckServed(answers, version.Release()); err != nil { // the hook runs the new image
 			return cli.CodeError{Code: cli.ExitFailed, Err: fmt.Errorf("the rollout is refused: %w", err)}
+		}
+		if workerRole && lacksWorkerRole(answers) {
+			return cli.CodeError{Code: cli.ExitFailed, Err: fmt.Errorf("the rollout is refused, because the workers' certificate needs "+
+				"cluster version %d. Set separateWorkerCertificates=true until you have raised the version", feature.WorkerRole)}
 		}
 		voters := upgrade.Voters(answers)
 		err := mayRollOut(voters, kept)
@@ -114,6 +125,14 @@ func awaitRollout(ctx context.Context, a *cli.App, c *client.Client, kept []stri
 			return err
 		}
 	}
+}
+
+// lacksWorkerRole reports whether a leader says that the cluster version is too low for the role
+// worker. A follower may not know the latest raise.
+func lacksWorkerRole(answers []client.MemberStatus) bool {
+	return slices.ContainsFunc(answers, func(m client.MemberStatus) bool {
+		return m.Status.GetRaftState() == ballastv1.RaftState_RAFT_STATE_LEADER && m.Status.GetClusterVersion() < feature.WorkerRole
+	})
 }
 
 // checkAbsent returns an error unless DNS says of every member that its name does not exist, so
