@@ -3,15 +3,27 @@ package workers
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"fmt"
 	"strconv"
 
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// EventID returns the webhook-id of an entry. After a restore another entry may get the same
-// sequence number, so the id also depends on the content. An entry that the restore kept has its
-// old id. Never change the fields: a retry after an upgrade must have the same id.
+// EventID returns the webhook-id of an entry. Never change what goes into it: a retry after an
+// upgrade must have the same id.
 func EventID(e *ballastv1.Entry) string {
+	sum := sha256.Sum256(identityOf(e))
+	return "evt_" + hex.EncodeToString(sum[:16])
+}
+
+// identityOf returns what tells an event from all others. After a restore another entry may get the
+// same sequence number, so the content counts too. But a restored cluster books a dropped renewal
+// again by itself, and receivers charge a card for it. So a renewal is known only by its period,
+// from which its operation id is derived.
+func identityOf(e *ballastv1.Entry) []byte {
+	if e.GetRenewal() {
+		return fmt.Appendf(nil, "renewal %q %q %d", e.GetLedger(), e.GetOperationId(), e.GetDueTime())
+	}
 	text := strconv.AppendUint(make([]byte, 0, 256), e.GetSequence(), 10)
 	for _, number := range []int64{e.GetLogTime(), int64(e.GetKind())} {
 		text = strconv.AppendInt(append(text, ' '), number, 10)
@@ -22,6 +34,5 @@ func EventID(e *ballastv1.Entry) string {
 	for _, amount := range []int64{e.GetAmount(), e.GetDebitPosted(), e.GetCreditPosted()} {
 		text = strconv.AppendInt(append(text, ' '), amount, 10)
 	}
-	sum := sha256.Sum256(text)
-	return "evt_" + hex.EncodeToString(sum[:16])
+	return text
 }

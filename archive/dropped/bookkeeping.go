@@ -39,7 +39,5 @@ func replacedTopUp(e *ballastv1.Entry) string {
 	return id
 }
 
-// hasOutcome reports whether an entry says that a card was charged or declined.
-func hasOutcome(e *ballastv1.Entry) bool {
-	return isPayment(e) || e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_TOP_UP_DECLINED
-}
+// hasOutcome reports whether a settlement has ended a top-up with an entry.
+func hasOutcome(e *ballastv1.Entry) bool { return isPayment(e) || isDecline(e) }

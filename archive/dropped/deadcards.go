@@ -11,8 +11,14 @@ import (
 // This file decides which card a dropped final decline is about. The decline must reach that card,
 // and never one that the customer has given since the restore.
 
+// isDecline reports whether a settlement has ended a top-up without a payment.
 func isDecline(e *ballastv1.Entry) bool {
-	return e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_TOP_UP_DECLINED
+	return e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_TOP_UP_DECLINED || foundNoCharge(e)
+}
+
+// foundNoCharge reports whether a top-up was cancelled after its last look-up.
+func foundNoCharge(e *ballastv1.Entry) bool {
+	return e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_TOP_UP_CANCELLED && e.GetTopUp().GetLease() > 0
 }
 
 // revivesCard reports whether an entry ends a final decline under the rules of a cluster version.

@@ -42,6 +42,8 @@ func (a *applier) endTopUp(ctx context.Context, item *Item) error {
 	isAboutAnotherCard := (isDecline(item.Entry) || a.deadCards[old.GetId()]) && !a.isCardOf(item, now.GetPaymentReference())
 	wasCancelled := a.live.topUps[old.GetId()].GetKind() == ballastv1.EntryKind_ENTRY_KIND_TOP_UP_CANCELLED
 	switch {
+	case open && foundNoCharge(item.Entry) && !a.wouldCancel(item.Entry, now): // a decline would blame the card
+		return nil
 	case open && now.GetAmount() == old.GetAmount() && samePrice(now, old) && !credited && !isAboutAnotherCard:
 		return a.settle(ctx, item, now)
 	case open && now.GetLease() > 0:
@@ -92,6 +94,11 @@ func (a *applier) settle(ctx context.Context, item *Item, now *ballastv1.TopUpRe
 // charge_by, the decline of a lease's holder would leave the top-up open.
 func (a *applier) needsLastLookup(e *ballastv1.Entry, now *ballastv1.TopUpRecord) bool {
 	return isDecline(e) && !startedWait(e) && a.now() >= max(now.GetChargeBy(), now.GetLeasedUntil())
+}
+
+// wouldCancel reports whether the settlement of a dropped entry would meet a lease for lookup only.
+func (a *applier) wouldCancel(e *ballastv1.Entry, now *ballastv1.TopUpRecord) bool {
+	return now.GetLookupOnly() || a.needsLastLookup(e, now)
 }
 
 // ownLease returns a short lease under which nothing is charged. Once a top-up was leased, nothing

@@ -47,7 +47,8 @@ func Settle(ctx context.Context, c *client.Client, id string, outcome Outcome) e
 		if err != nil {
 			return err
 		}
-		if t.GetState() != state {
+		neverTried := t.GetState() == ballastv1.TopUpState_TOP_UP_STATE_CANCELLED
+		if t.GetState() != state && (!neverTried || outcome.Status == Succeeded) {
 			return fmt.Errorf("%w: the processor says %s, but Ballast has %s; top-up %s of account %q",
 				ErrSettledOtherwise, s.Outcome, t.GetState(), id, t.GetAccount())
 		}

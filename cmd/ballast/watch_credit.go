@@ -35,6 +35,7 @@ type feedCredit struct {
 	OtherDebtUnits string               `json:"other_debt_units,omitempty"`
 	ReversesPayout bool                 `json:"reverses_payout,omitempty"`
 	PausesTopUps   bool                 `json:"pauses_top_ups,omitempty"`
+	Renewal        bool                 `json:"renewal,omitempty"`
 	ChargedHold    string               `json:"charged_hold,omitempty"`
 	OpeningBalance bool                 `json:"opening_balance,omitempty"`
 
@@ -158,7 +159,7 @@ func viewFeedCredit(e *ballastv1.Entry, d denomination) feedCredit {
 		DueTime: dueTime(e), Parts: viewFeedParts(e, d), Overrun: e.GetOverrun(), Shortfall: activity.ShortfallOf(e),
 		Spenders: e.GetSpenders(), Payer: e.GetPayer(), Parent: e.GetParent(),
 		Chargeback: activity.ChargebackOf(e), ReversesPayout: e.GetReversesPayout(), OpeningBalance: e.GetOpeningBalance(),
-		PausesTopUps: e.GetPausesTopUps(), ChargedHold: e.GetChargedHold(), WriteOff: e.GetWriteOff(),
+		PausesTopUps: e.GetPausesTopUps(), ChargedHold: e.GetChargedHold(), WriteOff: e.GetWriteOff(), Renewal: e.GetRenewal(),
 	}
 	v.Disputed, v.DisputedUnits = d.unlessZero(e.GetDisputed())
 	v.Unpaid, v.UnpaidUnits = d.unlessZero(e.GetUnpaid())

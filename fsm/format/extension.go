@@ -37,6 +37,9 @@ type Extension struct {
 	// WhollyOpening marks a new grant that is an opening balance, from cluster version 14 on. Its
 	// OtherDebt is an opening balance too, and the price of a period is no money to charge.
 	WhollyOpening bool
+	// Renewal marks the grant with which the calendar begins an allowance's period, from cluster
+	// version 14 on. The id of its event depends on that mark.
+	Renewal bool
 
 	// Chargeback is set on a chargeback, and on its reversal. OfPayout marks the reversal of a
 	// payout.
@@ -238,7 +241,7 @@ func (x *Extension) code(c *coder) {
 	c.flags(&hasParts, &hasLevels, &hasDue, &hasGrant, &hasOverdraft, &hasCounted, &x.Overrun, &hasExcess, &hasTerms, &hasAlert,
 		&hasDebtEnd, &hasOtherDebt, &hasLater, &hasChargeback, &x.OfPayout, &hasDisputed, &hasRestricted, &hasAllowanceAlert,
 		&hasCountedCode, &hasExtra, &hasRefusing, &hasEffect, &x.OpeningBalance, &hasUncharged, &x.ForHold,
-		&x.PausesTopUps, &x.WhollyOpening, &hasChargedHold, &hasUnpaid, &x.WriteOff, &hasBadDebt)
+		&x.PausesTopUps, &x.WhollyOpening, &hasChargedHold, &hasUnpaid, &x.WriteOff, &hasBadDebt, &x.Renewal)
 	if hasParts {
 		length(c, &x.Parts, MaxParts)
 		for i := range x.Parts {

@@ -348,7 +348,9 @@ func (u *unit) postToPeriod(a *allowanceDraft, id []byte, amount int64) *entryDr
 	a.raised = true
 	r := u.automatic(id)
 	r.op.Caller = a.editor
-	return u.post(r, EntryAllowanceGranted, u.fromCredits(a.wallet.owner), amount)
+	e := u.post(r, EntryAllowanceGranted, u.fromCredits(a.wallet.owner), amount)
+	e.extend().Renewal = u.due != 0 && u.follows(renewalsAreMarked)
+	return e
 }
 
 // termsOfGrant returns what all grants of the present period have in common.

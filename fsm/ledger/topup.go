@@ -137,11 +137,14 @@ func (u *unit) evaluateTopUp(r *request) {
 		u.leaseTopUp(r, t, d)
 	case f.Outcome == OutcomeSucceeded:
 		u.creditTopUp(r, t, d)
-	case f.Outcome == OutcomeDeclined && !u.mayStillSucceed(r.op, d):
-		u.declineTopUp(r, t, d)
-	default:
+	case f.Outcome != OutcomeDeclined || u.mayStillSucceed(r.op, d):
 		d.unknown = true
 		u.acceptTopUp(r, EntryTopUpUnknown, t, d, d.leased)
+	case u.wasNeverTried(r.op, d):
+		u.acceptTopUp(r, EntryTopUpUnknown, t, d, d.leased)
+		u.endUncharged(u.openPolicy(t), d)
+	default:
+		u.declineTopUp(r, t, d)
 	}
 }
 
@@ -232,11 +235,17 @@ func (d *topUp) end(state TopUpState, now int64) { d.state, d.ended = state, now
 
 // cancelTopUp cancels a top-up that was never leased, so it cannot have been charged.
 func (u *unit) cancelTopUp(p *policyDraft) {
-	d := u.openTopUpAt(p.open - 1)
-	if d.lease != 0 {
-		return
+	if d := u.openTopUpAt(p.open - 1); d.lease == 0 {
+		u.endUncharged(p, d)
 	}
-	p.uncount(&d.topUp, CapCount, 1, u.now())
+}
+
+// endUncharged cancels a top-up whose card was never tried. If only its key's lifetime has ended,
+// it still counts as an attempt, which limits the harm of a look-up that misses charges.
+func (u *unit) endUncharged(p *policyDraft, d *topUpDraft) {
+	if d.lease == 0 || d.stopped {
+		p.uncount(&d.topUp, CapCount, 1, u.now())
+	}
 	p.uncount(&d.topUp, CapSum, d.amount, u.now())
 	p.closeTopUp()
 	d.end(TopUpCancelled, u.now())

@@ -30,6 +30,8 @@ type TopUp struct {
 	Holder string
 	// LookupOnly means that the newest lease's holder may look up the charge but must not charge.
 	LookupOnly bool
+	// Stopped means that a stop is in force, which may have begun during the newest lease.
+	Stopped bool
 	// Unknown is set if a lease's holder reported that the outcome of the charge is unknown.
 	Unknown bool
 	// Sequence numbers of the top-up's first and newest entries.
@@ -46,7 +48,13 @@ func (s *State) TopUp(id []byte) (TopUp, bool) {
 	if !ok {
 		return TopUp{}, false
 	}
-	return s.topUpAt(slot), true
+	v := s.topUpAt(slot)
+	if v.State == TopUpOpen {
+		u := &unit{state: s}
+		d := u.openTopUpAt(slot)
+		v.Stopped = u.isTopUpStopped(u.open(d.account), d)
+	}
+	return v, true
 }
 
 func (s *State) topUpAt(slot uint32) TopUp {

@@ -11,7 +11,7 @@ const (
 	TopUpOpen      TopUpState = 1
 	TopUpSucceeded TopUpState = 2
 	TopUpDeclined  TopUpState = 3
-	// TopUpCancelled: cancelled before it was leased.
+	// TopUpCancelled: it was never leased, or the processor has no charge for it.
 	TopUpCancelled TopUpState = 4
 )
 

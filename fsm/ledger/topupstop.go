@@ -123,11 +123,14 @@ func (u *unit) pauseOutlastsPolicy(p *policyDraft) bool {
 }
 
 // forbidsCharge reports whether a lease that begins now may only look the charge up because of a
-// stop. A frozen source counts as a stop, because it would refuse the credit for the charge.
+// stop.
 func (u *unit) forbidsCharge(t *accountDraft, d *topUpDraft) bool {
-	if !u.follows(stopsReachLeases) {
-		return false
-	}
+	return u.follows(stopsReachLeases) && u.isTopUpStopped(t, d)
+}
+
+// isTopUpStopped reports whether a stop is in force. A frozen source counts as a stop, because it
+// would refuse the credit for the charge.
+func (u *unit) isTopUpStopped(t *accountDraft, d *topUpDraft) bool {
 	p := u.openPolicy(t)
 	refusesCredit := !d.priced && u.flagsAt(p.source)&flagFrozen != 0
 	return !p.on || p.isPaused() || t.flags&flagsStopped != 0 || refusesCredit
@@ -150,6 +153,14 @@ func foundNothing(op *format.Operation, d *topUpDraft) bool {
 func (u *unit) mayStillSucceed(op *format.Operation, d *topUpDraft) bool {
 	byWorker := op.GetTopUp().Lease != 0
 	return byWorker && foundNothing(op, d) && u.now() < d.chargeBy()
+}
+
+// wasNeverTried reports whether a decline only says that a last look-up has found no charge. A
+// receiver of top_up_declined would tell the customer that her card was refused.
+func (u *unit) wasNeverTried(op *format.Operation, d *topUpDraft) bool {
+	said := op.GetTerms()
+	namesCharge := len(op.Reference) > 0 || said.Final || said.Reason != ""
+	return d.lease > 0 && !d.mayCharge() && !namesCharge && u.follows(untriedCardsAreNotDeclined)
 }
 
 // tellObstacle records in the entry of an accepted policy what keeps its card from being charged.

@@ -164,6 +164,7 @@ func (st *story) formatTopUp(t *TopUp) string {
 		name string
 	}{
 		{t.LookupOnly, ", look up only"},
+		{t.Stopped && t.Lease > 0 && !t.LookupOnly, ", stopped since"},
 		{t.Unknown, ", was unknown"},
 		{t.Ended != 0, ", ended " + st.since(t.Ended)},
 		{t.Payment != "", ", " + t.Payment},

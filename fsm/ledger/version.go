@@ -222,6 +222,9 @@ const (
 	grantsAreWhollyOpening rule = Version14 // see format.Extension.WhollyOpening
 )
 
+// renewalsAreMarked: see format.Extension.Renewal.
+const renewalsAreMarked rule = Version14
+
 // holdsAreNoReference: see chargeAccount.
 const holdsAreNoReference rule = Version14
 
@@ -229,6 +232,7 @@ const holdsAreNoReference rule = Version14
 const (
 	finalDeclinesOutlastResumes rule = Version14 // see endObstacles
 	answersNameAllObstacles     rule = Version14 // see lastingObstacles
+	untriedCardsAreNotDeclined  rule = Version14 // see wasNeverTried
 	everyPolicyHasALimit        rule = Version14 // see limitOldPolicy
 	statedCountsAreTerms        rule = Version14 // see noteStatedCount
 	limitsCountAllPayments      rule = Version14 // see topuparchive.go

@@ -192,7 +192,7 @@ func fillExtension(p *ballastv1.Entry, e *fsm.StatementEntry) {
 	}
 	p.Chargeback, p.Disputed, p.ReversesPayout = chargebackProto(x.Chargeback), unlessZero(x.Disputed), unlessZero(x.OfPayout)
 	p.OpeningBalance, p.OtherDebt = unlessZero(x.OpeningBalance), unlessZero(x.OtherDebt)
-	p.PausesTopUps = unlessZero(x.PausesTopUps)
+	p.PausesTopUps, p.Renewal = unlessZero(x.PausesTopUps), unlessZero(x.Renewal)
 	p.ChargedHold = unlessZero(x.ChargedHold)
 	p.Unpaid, p.WriteOff, p.BadDebt = unlessZero(x.Unpaid), unlessZero(x.WriteOff), unlessZero(x.BadDebt)
 	fillCaps(p, e)

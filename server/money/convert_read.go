@@ -136,7 +136,7 @@ func topUpProto(t *ledger.TopUp) *ballastv1.TopUpRecord {
 	return &ballastv1.TopUpRecord{
 		Id: t.ID, Account: t.Account, Ledger: t.Ledger, Scale: uint32(t.Scale), State: ballastv1.TopUpState(t.State), Amount: t.Amount,
 		PaymentReference: t.Payment, Lease: t.Lease, Holder: t.Holder, LeasedAt: t.LeasedAt, LeasedUntil: t.Leased,
-		ChargeBy: t.ChargeBy, LookupOnly: t.LookupOnly,
+		ChargeBy: t.ChargeBy, LookupOnly: t.LookupOnly, Stopped: unlessZero(t.Stopped),
 		Unknown: t.Unknown, Created: t.Created, Ended: t.Ended, FirstSequence: t.FirstSequence, LastSequence: t.LastSequence,
 		Price: unlessZero(t.Price), Currency: unlessZero(t.Currency),
 	}

@@ -316,6 +316,9 @@ func (s Style) changeOfTopUp(e *ballastv1.Entry) string {
 	case ballastv1.EntryKind_ENTRY_KIND_TOP_UP_UNKNOWN:
 		return topUp + ": it is not known whether the charge succeeded; it stays open"
 	case ballastv1.EntryKind_ENTRY_KIND_TOP_UP_CANCELLED:
+		if u.GetLease() > 0 {
+			return topUp + " ended without a charge"
+		}
 		return topUp + " taken back before it was leased"
 	}
 	return opinfo.KindName(e.GetKind()) + ": " + topUp

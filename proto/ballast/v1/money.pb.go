@@ -518,7 +518,7 @@ const (
 	TopUpState_TOP_UP_STATE_SUCCEEDED TopUpState = 2
 	// Nothing was charged.
 	TopUpState_TOP_UP_STATE_DECLINED TopUpState = 3
-	// It was cancelled before it was leased.
+	// Its card was never tried: it was not leased, or the last look-up has found no charge.
 	TopUpState_TOP_UP_STATE_CANCELLED TopUpState = 4
 )
 
@@ -2336,7 +2336,10 @@ type Entry struct {
 	WriteOff *bool `protobuf:"varint,86,opt,name=write_off,json=writeOff,proto3,oneof" json:"write_off,omitempty"`
 	// The part of a write-off or of its reversal that the books had as receivable, minor units.
 	// Absent: nothing.
-	BadDebt       *int64 `protobuf:"varint,87,opt,name=bad_debt,json=badDebt,proto3,oneof" json:"bad_debt,omitempty"`
+	BadDebt *int64 `protobuf:"varint,87,opt,name=bad_debt,json=badDebt,proto3,oneof" json:"bad_debt,omitempty"`
+	// Present and true if the calendar, and no caller, has begun an allowance's period with this
+	// grant. Absent in an entry that is older than cluster version 14.
+	Renewal       *bool `protobuf:"varint,88,opt,name=renewal,proto3,oneof" json:"renewal,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2789,6 +2792,13 @@ func (x *Entry) GetBadDebt() int64 {
 		return *x.BadDebt
 	}
 	return 0
+}
+
+func (x *Entry) GetRenewal() bool {
+	if x != nil && x.Renewal != nil {
+		return *x.Renewal
+	}
+	return false
 }
 
 // LabelKeys says which labels an operation has changed. Read the account for their values.
@@ -4571,7 +4581,10 @@ type TopUpRecord struct {
 	// What the card is charged instead of `amount`. Absent: there is no price.
 	Price *int64 `protobuf:"varint,19,opt,name=price,proto3,oneof" json:"price,omitempty"`
 	// The currency of `price`, which has its decimals. Absent: the ledger's asset.
-	Currency      *string `protobuf:"bytes,20,opt,name=currency,proto3,oneof" json:"currency,omitempty"`
+	Currency *string `protobuf:"bytes,20,opt,name=currency,proto3,oneof" json:"currency,omitempty"`
+	// Present and true if a stop is in force, which may have begun during the lease. A worker reads
+	// the top-up again before it retries a charge, and does not charge if this is set. Lists omit it.
+	Stopped       *bool `protobuf:"varint,21,opt,name=stopped,proto3,oneof" json:"stopped,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4744,6 +4757,13 @@ func (x *TopUpRecord) GetCurrency() string {
 		return *x.Currency
 	}
 	return ""
+}
+
+func (x *TopUpRecord) GetStopped() bool {
+	if x != nil && x.Stopped != nil {
+		return *x.Stopped
+	}
+	return false
 }
 
 // LeaseTopUpsRequest asks for top-ups to charge.
@@ -6376,7 +6396,7 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\fTotalBalance\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12\x14\n" +
 	"\x05scale\x18\x02 \x01(\rR\x05scale\x12\x16\n" +
-	"\x06posted\x18\x03 \x01(\x03R\x06posted\"\xd4\x14\n" +
+	"\x06posted\x18\x03 \x01(\x03R\x06posted\"\xff\x14\n" +
 	"\x05Entry\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x19\n" +
 	"\blog_time\x18\x02 \x01(\x03R\alogTime\x12)\n" +
@@ -6446,7 +6466,8 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\fcharged_hold\x18S \x01(\tH\vR\vchargedHold\x88\x01\x01\x12\x1b\n" +
 	"\x06unpaid\x18U \x01(\x03H\fR\x06unpaid\x88\x01\x01\x12 \n" +
 	"\twrite_off\x18V \x01(\bH\rR\bwriteOff\x88\x01\x01\x12\x1e\n" +
-	"\bbad_debt\x18W \x01(\x03H\x0eR\abadDebt\x88\x01\x01B\v\n" +
+	"\bbad_debt\x18W \x01(\x03H\x0eR\abadDebt\x88\x01\x01\x12\x1d\n" +
+	"\arenewal\x18X \x01(\bH\x0fR\arenewal\x88\x01\x01B\v\n" +
 	"\t_disputedB\x12\n" +
 	"\x10_reverses_payoutB\x13\n" +
 	"\x11_debit_restrictedB\x14\n" +
@@ -6463,7 +6484,9 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\a_unpaidB\f\n" +
 	"\n" +
 	"_write_offB\v\n" +
-	"\t_bad_debt\"7\n" +
+	"\t_bad_debtB\n" +
+	"\n" +
+	"\b_renewal\"7\n" +
 	"\tLabelKeys\x12\x10\n" +
 	"\x03set\x18\x01 \x03(\tR\x03set\x12\x18\n" +
 	"\aremoved\x18\x02 \x03(\tR\aremoved\"\xa4\x01\n" +
@@ -6612,7 +6635,7 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\x11ListHoldsResponse\x12,\n" +
 	"\x05holds\x18\x01 \x03(\v2\x16.ballast.v1.HoldRecordR\x05holds\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12+\n" +
-	"\x05state\x18\x03 \x01(\v2\x15.ballast.v1.ReadStateR\x05state\"\xed\x04\n" +
+	"\x05state\x18\x03 \x01(\v2\x15.ballast.v1.ReadStateR\x05state\"\x98\x05\n" +
 	"\vTopUpRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aaccount\x18\x02 \x01(\tR\aaccount\x12\x16\n" +
@@ -6635,9 +6658,12 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\rlast_sequence\x18\x11 \x01(\x04R\flastSequence\x12\x1b\n" +
 	"\tleased_at\x18\x12 \x01(\x03R\bleasedAt\x12\x19\n" +
 	"\x05price\x18\x13 \x01(\x03H\x00R\x05price\x88\x01\x01\x12\x1f\n" +
-	"\bcurrency\x18\x14 \x01(\tH\x01R\bcurrency\x88\x01\x01B\b\n" +
+	"\bcurrency\x18\x14 \x01(\tH\x01R\bcurrency\x88\x01\x01\x12\x1d\n" +
+	"\astopped\x18\x15 \x01(\bH\x02R\astopped\x88\x01\x01B\b\n" +
 	"\x06_priceB\v\n" +
-	"\t_currency\"t\n" +
+	"\t_currencyB\n" +
+	"\n" +
+	"\b_stopped\"t\n" +
 	"\x12LeaseTopUpsRequest\x12\x16\n" +
 	"\x06worker\x18\x01 \x01(\tR\x06worker\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\x12\x18\n" +

@@ -30,9 +30,10 @@ const (
 	// It was charged: the account is credited in the same step.
 	TopUpOutcome_TOP_UP_OUTCOME_SUCCEEDED TopUpOutcome = 1
 	// Nothing was charged, and under this id nothing will be: the next top-up is made after the
-	// back-off, under another id. If a stop has made the lease lookup only, a decline without a
-	// reference says that no charge was found. That starts no back-off. From a worker it counts as
-	// UNKNOWN until the top-up's `charge_by`, because the processor may complete a charge late.
+	// back-off, under another id. If the lease is for lookup only, a decline without a reference
+	// or a reason says that no charge was found. That cancels the top-up, and starts no back-off.
+	// During a stop, it counts as UNKNOWN from a worker until the top-up's `charge_by`, because the
+	// processor may complete a charge late.
 	TopUpOutcome_TOP_UP_OUTCOME_DECLINED TopUpOutcome = 2
 	// The outcome is unknown. The top-up stays open, and is leased again under the same id when the
 	// lease has ended.

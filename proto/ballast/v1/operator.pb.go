@@ -3713,31 +3713,34 @@ func (x *TransferLeadershipResponse) GetName() string {
 // Settings are replicated and the same on every member. SetSettings leaves absent fields unchanged.
 type Settings struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// How long refusals are kept and operation ids stay in memory, 1 minute to 400 days; default 7
-	// days. Older ids are looked up in history, so an id takes effect once for as long as its history
-	// is kept.
+	// How long refusals stay final and operation ids stay in memory, 1 minute to 400 days; default 7
+	// days. For this long, a late capture learns how its hold ended, and ended grants and top-ups are
+	// listed. Older ids are looked up in history, so an id takes effect once for as long as its
+	// history is kept.
 	IdWindow *durationpb.Duration `protobuf:"bytes,1,opt,name=id_window,json=idWindow,proto3" json:"id_window,omitempty"`
-	// Bytes of memory for operation ids, 1 MiB to 1 TiB; default 1 GiB. If it is used up, the oldest
-	// ids leave memory before id_window ends, and are looked up in history.
+	// Bytes of memory for operation ids, 1 MiB to 1 TiB; default 1 GiB. An id counts as 80 bytes,
+	// without its index. If the budget is used up, the oldest ids leave memory before id_window ends,
+	// and are looked up in history.
 	IdBudgetBytes *uint64 `protobuf:"varint,2,opt,name=id_budget_bytes,json=idBudgetBytes,proto3,oneof" json:"id_budget_bytes,omitempty"`
 	// The part of id_budget_bytes that ids of refused operations may take, percent, 1 to 50; default
-	// 10.
+	// 10. If it is full, the accounts with the most refusals lose their oldest refusals early.
 	RefusedSharePercent *uint32 `protobuf:"varint,3,opt,name=refused_share_percent,json=refusedSharePercent,proto3,oneof" json:"refused_share_percent,omitempty"`
-	// Log entries between two checkpoints of the digest, 1 to 1,000,000; default 1,000.
+	// Log entries after which members compare the digests of their states, 1 to 1,000,000; default
+	// 1,000.
 	CheckpointInterval *uint32 `protobuf:"varint,4,opt,name=checkpoint_interval,json=checkpointInterval,proto3,oneof" json:"checkpoint_interval,omitempty"`
 	// Bytes of log that each member keeps for members that were away, 1 MiB to 1 TiB; default 1 GiB.
 	// Entries are deleted when this or log_retention_time is exceeded, but only if the member's own
 	// newest snapshot covers them.
 	LogRetentionBytes *uint64 `protobuf:"varint,5,opt,name=log_retention_bytes,json=logRetentionBytes,proto3,oneof" json:"log_retention_bytes,omitempty"`
 	// How long each member keeps log entries for members that were away, 1 second to 30 days; default
-	// 1 hour.
+	// 1 hour. It also decides how soon an erased label is gone from members' files.
 	LogRetentionTime *durationpb.Duration `protobuf:"bytes,6,opt,name=log_retention_time,json=logRetentionTime,proto3" json:"log_retention_time,omitempty"`
 	// Bytes that the log may grow to while a member receives a snapshot, 1 MiB to 1 TiB; default
 	// 4 GiB. Beyond that, old entries are deleted, and that member may have to start again.
 	LogPinBytes *uint64 `protobuf:"varint,7,opt,name=log_pin_bytes,json=logPinBytes,proto3,oneof" json:"log_pin_bytes,omitempty"`
-	// Minimum bytes of log between two snapshots, 16 KiB to 1 TiB; default 16 MiB. Between this and
-	// snapshot_max_log_bytes, a snapshot is due when the log since the last one is as large as what
-	// the snapshot would write.
+	// Minimum bytes of log between two snapshots, 16 KiB to 1 TiB; default 16 MiB. Above the minimum,
+	// a snapshot is due when the log is a third the size of the changed pages. From 128 MiB of log on,
+	// a twelfth suffices.
 	SnapshotMinLogBytes *uint64 `protobuf:"varint,8,opt,name=snapshot_min_log_bytes,json=snapshotMinLogBytes,proto3,oneof" json:"snapshot_min_log_bytes,omitempty"`
 	// Maximum bytes of log between two snapshots, at least snapshot_min_log_bytes and at most 1 TiB;
 	// default 1 GiB. A member reads this log again when it starts.
@@ -3745,23 +3748,24 @@ type Settings struct {
 	// Snapshots that a leader sends at the same time, 1 to 16; default 1.
 	MaxTransfers *uint32 `protobuf:"varint,10,opt,name=max_transfers,json=maxTransfers,proto3,oneof" json:"max_transfers,omitempty"`
 	// Maximum bytes of snapshots that each member sends per second, 512 KiB to 100 GiB; default
-	// 64 MiB.
+	// 64 MiB. If that slows down callers, the member sends less, down to a quarter.
 	TransferRate *uint64 `protobuf:"varint,11,opt,name=transfer_rate,json=transferRate,proto3,oneof" json:"transfer_rate,omitempty"`
-	// Maximum bytes of journal that each member sends per second to members that lack entries,
-	// 512 KiB to 100 GiB; default 8 MiB.
+	// Maximum bytes of missing history that each member copies per second, 512 KiB to 100 GiB; default
+	// 100 GiB. If callers slow down, so does the copy, down to 8 MiB a second.
 	BackfillRate *uint64 `protobuf:"varint,12,opt,name=backfill_rate,json=backfillRate,proto3,oneof" json:"backfill_rate,omitempty"`
-	// Minimum bytes of history to keep, 1 MiB to 1 EiB; 0, the default: no entry expires because of
-	// the size. When this or journal_retention_time is exceeded, the oldest entries expire, about
-	// 64 MiB at a time and on all members alike. Entries that are younger than id_window never
+	// Minimum bytes of uncompressed history to keep, 1 MiB to 1 EiB; 0, the default: no entry expires
+	// because of the size. When this or journal_retention_time is exceeded, the oldest entries expire,
+	// about 64 MiB at a time and on all members alike. Entries that are younger than id_window never
 	// expire.
 	JournalRetentionBytes *uint64 `protobuf:"varint,13,opt,name=journal_retention_bytes,json=journalRetentionBytes,proto3,oneof" json:"journal_retention_bytes,omitempty"`
 	// Minimum time to keep entries, 1 minute to 36,525 days; 0, the default: no entry expires because
 	// of its age.
 	JournalRetentionTime *durationpb.Duration `protobuf:"bytes,14,opt,name=journal_retention_time,json=journalRetentionTime,proto3" json:"journal_retention_time,omitempty"`
 	// Name of the voter that leads whenever it is well and has caught up; empty, the default: any.
+	// Once that voter is removed, the value reads "(a removed member)" and has no effect.
 	PreferredLeader *string `protobuf:"bytes,15,opt,name=preferred_leader,json=preferredLeader,proto3,oneof" json:"preferred_leader,omitempty"`
 	// The most bytes of id_budget_bytes that ids of applied operations may take, 1 MiB to 1 TiB;
-	// default 32 MiB. Older ids are looked up in history.
+	// default 32 MiB. Older ids, and their holds, are looked up in history.
 	AppliedIdBytes *uint64 `protobuf:"varint,16,opt,name=applied_id_bytes,json=appliedIdBytes,proto3,oneof" json:"applied_id_bytes,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -4234,7 +4238,7 @@ func (x *SnapshotReport) GetFindings() []*SnapshotFinding {
 // SnapshotTable is one table of the state.
 type SnapshotTable struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Number of the table; see docs/internals/state.md.
+	// Number of the table; see fsm/ledger/README.md.
 	Table uint32 `protobuf:"varint,1,opt,name=table,proto3" json:"table,omitempty"`
 	// Number of its pages.
 	Pages uint64 `protobuf:"varint,2,opt,name=pages,proto3" json:"pages,omitempty"`

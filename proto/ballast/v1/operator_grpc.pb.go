@@ -96,7 +96,7 @@ type OperatorServiceClient interface {
 	// GetAudit returns what operators did at the answering member, newest first.
 	GetAudit(ctx context.Context, in *GetAuditRequest, opts ...grpc.CallOption) (*GetAuditResponse, error)
 	// Backup streams the answering member's newest snapshot, with the journal up to it, in the format
-	// of docs/internals/backup.md. A member sends one backup at a time, no faster than transfer_rate.
+	// of snapshots/backup/README.md. A member sends one backup at a time, no faster than transfer_rate.
 	// FAILED_PRECONDITION: the member is a leader with followers and the request does not allow that,
 	// its snapshot is too old, or its journal is incomplete. Then ask another member.
 	Backup(ctx context.Context, in *BackupRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[BackupResponse], error)
@@ -386,7 +386,7 @@ type OperatorServiceServer interface {
 	// GetAudit returns what operators did at the answering member, newest first.
 	GetAudit(context.Context, *GetAuditRequest) (*GetAuditResponse, error)
 	// Backup streams the answering member's newest snapshot, with the journal up to it, in the format
-	// of docs/internals/backup.md. A member sends one backup at a time, no faster than transfer_rate.
+	// of snapshots/backup/README.md. A member sends one backup at a time, no faster than transfer_rate.
 	// FAILED_PRECONDITION: the member is a leader with followers and the request does not allow that,
 	// its snapshot is too old, or its journal is incomplete. Then ask another member.
 	Backup(*BackupRequest, grpc.ServerStreamingServer[BackupResponse]) error

@@ -139,15 +139,18 @@ type GetPrecautionsResponse struct {
 	// What the cluster was last restored or recovered from: a history's name as an archive has it, or
 	// the cluster id of a backup.
 	Origin string `protobuf:"bytes,1,opt,name=origin,proto3" json:"origin,omitempty"`
-	// Top-ups and webhooks wait for AllowWorkers.
+	// Top-ups and event sinks wait for AllowWorkers, as they do after every restore and recovery.
 	WorkersWait bool `protobuf:"varint,2,opt,name=workers_wait,json=workersWait,proto3" json:"workers_wait,omitempty"`
 	// In order of `after`.
 	LostNumbers []*LostNumbers `protobuf:"bytes,3,rep,name=lost_numbers,json=lostNumbers,proto3" json:"lost_numbers,omitempty"`
 	// Present and true while `journal_retention_time` does not apply: until AllowWorkers, or until
 	// that setting is set again.
 	ExpirySuspended *bool `protobuf:"varint,4,opt,name=expiry_suspended,json=expirySuspended,proto3,oneof" json:"expiry_suspended,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Present and true if workers wait in a cluster that has kept its id. A cluster with a new id may
+	// be a copy, or one side of a split.
+	KeepsId       *bool `protobuf:"varint,5,opt,name=keeps_id,json=keepsId,proto3,oneof" json:"keeps_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetPrecautionsResponse) Reset() {
@@ -204,6 +207,13 @@ func (x *GetPrecautionsResponse) GetLostNumbers() []*LostNumbers {
 func (x *GetPrecautionsResponse) GetExpirySuspended() bool {
 	if x != nil && x.ExpirySuspended != nil {
 		return *x.ExpirySuspended
+	}
+	return false
+}
+
+func (x *GetPrecautionsResponse) GetKeepsId() bool {
+	if x != nil && x.KeepsId != nil {
+		return *x.KeepsId
 	}
 	return false
 }
@@ -387,13 +397,15 @@ const file_ballast_v1_restore_proto_rawDesc = "" +
 	"\rguarded_since\x18\x03 \x01(\x04R\fguardedSince\x12(\n" +
 	"\rstopped_early\x18\x04 \x01(\bH\x00R\fstoppedEarly\x88\x01\x01B\x10\n" +
 	"\x0e_stopped_early\"\x17\n" +
-	"\x15GetPrecautionsRequest\"\xd4\x01\n" +
+	"\x15GetPrecautionsRequest\"\x81\x02\n" +
 	"\x16GetPrecautionsResponse\x12\x16\n" +
 	"\x06origin\x18\x01 \x01(\tR\x06origin\x12!\n" +
 	"\fworkers_wait\x18\x02 \x01(\bR\vworkersWait\x12:\n" +
 	"\flost_numbers\x18\x03 \x03(\v2\x17.ballast.v1.LostNumbersR\vlostNumbers\x12.\n" +
-	"\x10expiry_suspended\x18\x04 \x01(\bH\x00R\x0fexpirySuspended\x88\x01\x01B\x13\n" +
-	"\x11_expiry_suspended\"\x15\n" +
+	"\x10expiry_suspended\x18\x04 \x01(\bH\x00R\x0fexpirySuspended\x88\x01\x01\x12\x1e\n" +
+	"\bkeeps_id\x18\x05 \x01(\bH\x01R\akeepsId\x88\x01\x01B\x13\n" +
+	"\x11_expiry_suspendedB\v\n" +
+	"\t_keeps_id\"\x15\n" +
 	"\x13AllowWorkersRequest\"\x16\n" +
 	"\x14AllowWorkersResponse\"V\n" +
 	"\x15SetLostNumbersRequest\x12\x18\n" +

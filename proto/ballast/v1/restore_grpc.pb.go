@@ -33,7 +33,7 @@ const (
 type RestoreServiceClient interface {
 	// GetPrecautions reads them.
 	GetPrecautions(ctx context.Context, in *GetPrecautionsRequest, opts ...grpc.CallOption) (*GetPrecautionsResponse, error)
-	// AllowWorkers lets top-up workers and webhook sinks work.
+	// AllowWorkers lets top-up workers and event sinks work. That finishes a restore.
 	AllowWorkers(ctx context.Context, in *AllowWorkersRequest, opts ...grpc.CallOption) (*AllowWorkersResponse, error)
 	// SetLostNumbers says how far the sequence numbers of a lost history went.
 	SetLostNumbers(ctx context.Context, in *SetLostNumbersRequest, opts ...grpc.CallOption) (*SetLostNumbersResponse, error)
@@ -86,7 +86,7 @@ func (c *restoreServiceClient) SetLostNumbers(ctx context.Context, in *SetLostNu
 type RestoreServiceServer interface {
 	// GetPrecautions reads them.
 	GetPrecautions(context.Context, *GetPrecautionsRequest) (*GetPrecautionsResponse, error)
-	// AllowWorkers lets top-up workers and webhook sinks work.
+	// AllowWorkers lets top-up workers and event sinks work. That finishes a restore.
 	AllowWorkers(context.Context, *AllowWorkersRequest) (*AllowWorkersResponse, error)
 	// SetLostNumbers says how far the sequence numbers of a lost history went.
 	SetLostNumbers(context.Context, *SetLostNumbersRequest) (*SetLostNumbersResponse, error)

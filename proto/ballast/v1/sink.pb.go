@@ -34,7 +34,9 @@ type Sink struct {
 	Owner string `protobuf:"bytes,3,opt,name=owner,proto3" json:"owner,omitempty"`
 	// Every event up to this entry was delivered, or is in failed.
 	Position uint64 `protobuf:"varint,4,opt,name=position,proto3" json:"position,omitempty"`
-	// The process that delivers the events, in at most 80 bytes. Empty: none.
+	// The process that delivers the events, in at most 80 bytes. Empty: none. It may end with a space
+	// and a digest of the process's target and filter. If a save fails, and its holder has another
+	// digest than the stored holder, the leader reports the condition sink-name-taken.
 	Holder string `protobuf:"bytes,5,opt,name=holder,proto3" json:"holder,omitempty"`
 	// Nanoseconds. If the revision and the renewal stay the same for this long, another process may
 	// become the holder. The processes measure that time, and the cluster does not.
@@ -42,7 +44,7 @@ type Sink struct {
 	// The events that the receiver kept rejecting, in order of their entries. At most 500.
 	Failed []*FailedEvent `protobuf:"bytes,7,rep,name=failed,proto3" json:"failed,omitempty"`
 	// Changes with every save that changes nothing else, and with every election. It is kept only
-	// in the leader's memory.
+	// in the leader's memory. Only an election changes its upper 32 bits.
 	Renewal uint64 `protobuf:"fixed64,8,opt,name=renewal,proto3" json:"renewal,omitempty"`
 	// What the sink has seen of its topic or stream. Absent: nothing. It is dropped by a save that
 	// moves the position back.

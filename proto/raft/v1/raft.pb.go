@@ -1624,7 +1624,7 @@ type FetchPagesRequest struct {
 	// Log index and term of the snapshot.
 	Index uint64 `protobuf:"varint,3,opt,name=index,proto3" json:"index,omitempty"`
 	Term  uint64 `protobuf:"varint,4,opt,name=term,proto3" json:"term,omitempty"`
-	// The wanted pages, and what the caller already has of them; see docs/internals/snapshots.md. Up
+	// The wanted pages, and what the caller already has of them; see snapshots/README.md. Up
 	// to 1 MiB.
 	Wants []byte `protobuf:"bytes,5,opt,name=wants,proto3" json:"wants,omitempty"`
 	// Sent at full speed: see InstallSnapshotRequest.urgent.
@@ -1708,7 +1708,7 @@ func (x *FetchPagesRequest) GetUrgent() bool {
 // FetchPagesResponse carries some of what was asked for, in the order asked.
 type FetchPagesResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Whole items, in the format of docs/internals/snapshots.md.
+	// Whole items, in the format of snapshots/README.md.
 	Items         []byte `protobuf:"bytes,1,opt,name=items,proto3" json:"items,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -25,6 +25,8 @@ type topUp struct {
 	chargeBy int64
 	// stopped means that its newest lease began during a stop. No key ends within the load's time.
 	stopped bool
+	// untried means that a settlement has cancelled it, because its last look-up found no charge.
+	untried bool
 }
 
 // declined is what follows from a card's declines in a row.
@@ -151,6 +153,9 @@ func (b *Books) followTopUp(e *ballastv1.Entry) error {
 		return fmt.Errorf("a top-up of an account that does not exist: %v", e)
 	}
 	if e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_TOP_UP_CANCELLED {
+		if b.topUps[id].untried {
+			return nil
+		}
 		if a.openTopUp != id || b.topUps[id].lease != 0 {
 			return fmt.Errorf("a top-up is cancelled that was leased or is not open: %v", e)
 		}
@@ -279,6 +284,10 @@ func (b *Books) settleTopUp(op *ballastv1.SettleTopUp, reference string, sequenc
 		return b.changed(a, ballastv1.EntryKind_ENTRY_KIND_TOP_UP_UNKNOWN)
 	}
 	if a.openTopUp = ""; isDeclined {
+		if t.untried = foundNothing && op.GetReason() == ""; t.untried {
+			b.topUps[op.GetTopUp()] = t
+			return b.changed(a, ballastv1.EntryKind_ENTRY_KIND_TOP_UP_UNKNOWN)
+		}
 		if !foundNothing {
 			a.decline(t.card, op.GetFinal(), b.now)
 		}

@@ -1435,6 +1435,9 @@ class Entry(Record):
     ledger, such as "5.00"."""
     bad_debt_units: int | None
     """`bad_debt` in minor units: a whole number."""
+    renewal: bool | None
+    """Present and true if the calendar, and no caller, has begun an allowance's period with this grant. Absent in an
+    entry that is older than cluster version 14."""
 
 
 class GetStatementAnswer(Record):
@@ -2357,6 +2360,9 @@ class TopUpRecord(Record):
     """`price` in minor units: a whole number."""
     currency: str | None
     """The currency of `price`, which has its decimals. Absent: the ledger's asset."""
+    stopped: bool | None
+    """Present and true if a stop is in force, which may have begun during the lease. A worker reads the top-up again
+    before it retries a charge, and does not charge if this is set. Lists omit it."""
 
 
 class ListTopUpsAnswer(Record):

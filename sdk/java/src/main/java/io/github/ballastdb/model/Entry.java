@@ -83,6 +83,7 @@ public final class Entry extends Model {
   @SerializedName("write_off") private boolean writeOff;
   @SerializedName("bad_debt") private BigDecimal badDebt;
   @SerializedName("bad_debt_units") private BigInteger badDebtUnits;
+  @SerializedName("renewal") private boolean renewal;
 
   /** The account that the entry is about: the subaccount that spent, the sender of a transfer, or else the
    * customer. */
@@ -321,4 +322,8 @@ public final class Entry extends Model {
 
   /** <code>bad_debt</code> in minor units: a whole number. */
   public BigInteger getBadDebtUnits() { return badDebtUnits; }
+
+  /** Present and true if the calendar, and no caller, has begun an allowance's period with this grant. Absent in an
+   * entry that is older than cluster version 14. */
+  public boolean getRenewal() { return renewal; }
 }

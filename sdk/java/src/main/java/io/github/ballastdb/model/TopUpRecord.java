@@ -31,6 +31,7 @@ public final class TopUpRecord extends Model {
   @SerializedName("price") private BigDecimal price;
   @SerializedName("price_units") private BigInteger priceUnits;
   @SerializedName("currency") private String currency;
+  @SerializedName("stopped") private boolean stopped;
 
   /** Its id, a UUID: the processor's idempotency key. It is derived from the account and the number of its top-ups
    * so far. */
@@ -104,4 +105,8 @@ public final class TopUpRecord extends Model {
 
   /** The currency of <code>price</code>, which has its decimals. Absent: the ledger's asset. */
   public String getCurrency() { return currency; }
+
+  /** Present and true if a stop is in force, which may have begun during the lease. A worker reads the top-up again
+   * before it retries a charge, and does not charge if this is set. Lists omit it. */
+  public boolean getStopped() { return stopped; }
 }
