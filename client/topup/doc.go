@@ -15,6 +15,7 @@
 //   - The processor charges once for each key, as long as it remembers the key. If the lease says
 //     that the key may have expired, the worker only looks up the outcome and never charges.
 //   - The same holds while the account's top-ups are off or paused, or it is suspended or frozen.
+//     Such a stop may begin during a lease, so the worker reads the top-up before each retry.
 //   - If an answer from the processor or the store is lost, the outcome is unknown and the top-up
 //     stays open. This worker or another one leases it again later, under the same id.
 //   - A worker keeps no state. You can kill it at any point, and run any number side by side.

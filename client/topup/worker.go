@@ -20,7 +20,8 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// Store leases and settles top-ups by consensus. *client.Client implements it.
+// Store leases and settles top-ups by consensus. *client.Client implements it. Unless a Store has
+// that type's method GetTopUp too, a charge is retried only under a new lease.
 type Store interface {
 	LeaseTopUps(ctx context.Context, worker string, limit uint32, lease time.Duration) ([]*ballastv1.TopUpRecord, error)
 	SettleTopUp(ctx context.Context, id string, s client.Settlement, options ...client.OpOption) (*ballastv1.Result, error)
@@ -186,13 +187,13 @@ const arrival = time.Minute
 // Only the first try of a new top-up uses the slot that it comes with. A pause needs no slot, and
 // all other tries wait for their turn, so that open outcomes do not keep others from being charged.
 func (w *Worker) find(ctx context.Context, t *ballastv1.TopUpRecord, c Charge, arrived time.Time, logger hclog.Logger) Outcome {
-	repeated, isRetry := t.GetLease() > 1, t.GetUnknown()
+	hasTried, isRetry := false, t.GetUnknown()
 	if isRetry {
 		w.slots.release(1)
 	}
 	for pause := firstPause; !isRetry || w.awaitRetry(ctx); pause = min(2*pause, maxPause) {
 		w.record(func(s *Stats) { s.InFlight++ })
-		outcome, err := w.ask(ctx, c, repeated, t.GetLookupOnly())
+		outcome, err := w.ask(ctx, t, c, hasTried)
 		w.record(func(s *Stats) { s.InFlight-- })
 		w.slots.release(1)
 		if isRetry {
@@ -208,7 +209,7 @@ func (w *Worker) find(ctx context.Context, t *ballastv1.TopUpRecord, c Charge, a
 		} else {
 			logger.Warn("the outcome of a charge is not known yet")
 		}
-		repeated, isRetry = true, true
+		hasTried, isRetry = true, true
 		if t.GetUnknown() {
 			pause = pendingPause
 		}
@@ -237,12 +238,16 @@ func (w *Worker) awaitRetry(ctx context.Context) bool {
 
 // ask makes the charge. If it may have been tried before, ask looks it up first, and charges only
 // if it finds nothing. That is because a processor replays its first answer while it remembers the
-// key, even if that answer was an error or "still processing".
-func (w *Worker) ask(ctx context.Context, c Charge, repeated, lookupOnly bool) (Outcome, error) {
-	if repeated || lookupOnly {
+// key, even if that answer was an error or "still processing". hasTried means that this is not the
+// lease's first try.
+func (w *Worker) ask(ctx context.Context, t *ballastv1.TopUpRecord, c Charge, hasTried bool) (Outcome, error) {
+	if hasTried || t.GetLease() > 1 || t.GetLookupOnly() {
 		found, err := w.cfg.Processor.Lookup(ctx, c)
-		if err != nil || !found.noCharge() || lookupOnly {
+		if err != nil || !found.noCharge() || t.GetLookupOnly() {
 			return found, err
+		}
+		if may, err := w.mayStillCharge(ctx, t, hasTried); !may {
+			return Outcome{}, err // this is no decline, because the card has refused nothing
 		}
 		ctx = context.WithValue(ctx, repeatedKey{}, true)
 	}
@@ -255,6 +260,21 @@ func (w *Worker) ask(ctx context.Context, c Charge, repeated, lookupOnly bool) (
 		return Outcome{}, err // this is no decline, because the processor may still complete the charge
 	}
 	return found, lookupErr
+}
+
+// mayStillCharge reads a leased top-up again, because a stop may have begun since the lease.
+func (w *Worker) mayStillCharge(ctx context.Context, t *ballastv1.TopUpRecord, hasTried bool) (bool, error) {
+	store, canRead := w.cfg.Store.(interface {
+		GetTopUp(ctx context.Context, id string, options ...client.ReadOption) (*ballastv1.TopUpRecord, error)
+	})
+	if !canRead {
+		return !hasTried, nil
+	}
+	now, err := store.GetTopUp(ctx, t.GetId())
+	if err != nil {
+		return false, fmt.Errorf("the top-up cannot be read again, so its card is not charged yet: %w", err)
+	}
+	return now.GetState() == ballastv1.TopUpState_TOP_UP_STATE_OPEN && now.GetLease() == t.GetLease() && !now.GetStopped(), nil
 }
 
 // currency returns the asset of a ledger, which never changes. It asks until a member knows it,

@@ -292,6 +292,19 @@ func (s *fakeStore) LeaseTopUps(_ context.Context, _ string, limit uint32, lease
 	return leased, nil
 }
 
+func (s *fakeStore) GetTopUp(_ context.Context, id string, _ ...client.ReadOption) (*ballastv1.TopUpRecord, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if notDone, lost := s.fails(); notDone || lost {
+		return nil, errDown
+	}
+	o := s.open[id[:strings.LastIndexByte(id, '-')]]
+	if o == nil || o.record.Id != id {
+		return nil, client.ErrUnknownTopUp
+	}
+	return &ballastv1.TopUpRecord{Id: id, State: ballastv1.TopUpState_TOP_UP_STATE_OPEN, Lease: o.record.Lease}, nil
+}
+
 func (s *fakeStore) SettleTopUp(_ context.Context, id string, of client.Settlement, options ...client.OpOption) (*ballastv1.Result, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

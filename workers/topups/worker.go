@@ -10,6 +10,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/client/topup"
+	"github.com/ballastdb/ballast/internal/panics"
 	"github.com/ballastdb/ballast/internal/workerkind"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/workers"
@@ -30,12 +31,15 @@ func New(c *client.Client, config topup.Config) (w *Worker, err error) {
 	if handlers, is := config.Processor.(interface{ AllowPauses(time.Duration) }); is {
 		handlers.AllowPauses(config.Lease * 3 / 4) // the time that a handler has
 	}
+	if config.Processor != nil {
+		config.Processor = guarded{config.Processor, w.store}
+	}
 	w.worker, err = topup.New(config)
 	return w, err
 }
 
-// Run works until ctx ends, or until the cluster refuses this caller. certificate is the file with
-// the process's certificate, if it has one.
+// Run works until ctx ends, the cluster refuses this caller, or the processor panics. certificate
+// is the file with the process's certificate, if it has one.
 func (w *Worker) Run(ctx context.Context, certificate string) error {
 	working, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
@@ -68,4 +72,30 @@ func (s store) LeasePricedTopUps(ctx context.Context, worker string, limit uint3
 		s.stop(err)
 	}
 	return leased, err
+}
+
+// guarded is a processor whose panic is an unknown outcome, and ends only this worker.
+type guarded struct {
+	processor topup.Processor
+	store     *store
+}
+
+// Charge implements topup.Processor.
+func (g guarded) Charge(ctx context.Context, c topup.Charge) (topup.Outcome, error) {
+	return g.call(ctx, c, g.processor.Charge)
+}
+
+// Lookup implements topup.Processor.
+func (g guarded) Lookup(ctx context.Context, c topup.Charge) (topup.Outcome, error) {
+	return g.call(ctx, c, g.processor.Lookup)
+}
+
+func (g guarded) call(
+	ctx context.Context, c topup.Charge, ask func(context.Context, topup.Charge) (topup.Outcome, error),
+) (outcome topup.Outcome, err error) {
+	if bug := panics.Catch(func() error { outcome, err = ask(ctx, c); return nil }); bug != nil {
+		g.store.stop(bug)
+		return topup.Outcome{}, bug
+	}
+	return outcome, err
 }
