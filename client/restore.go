@@ -20,7 +20,7 @@ func (o *Operator) Precautions(ctx context.Context) (answer *ballastv1.GetPrecau
 	return answer, err
 }
 
-// AllowWorkers lets a cluster that was restored under another id charge cards and send webhooks.
+// AllowWorkers lets a restored or recovered cluster charge cards and send events.
 func (o *Operator) AllowWorkers(ctx context.Context) error {
 	return o.c.repeat(ctx, func(ctx context.Context, l *link) error {
 		_, err := ballastv1.NewRestoreServiceClient(l.conn).AllowWorkers(ctx, &ballastv1.AllowWorkersRequest{})

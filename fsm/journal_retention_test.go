@@ -170,7 +170,7 @@ func TestExpirable(t *testing.T) {
 	if to, ok := expirable(); ok {
 		t.Errorf("younger than that: %+v", to)
 	}
-	must(t, f.state.members.Put(f.index, roster.WorkersWaitRecord(true)))
+	must(t, f.state.members.Put(f.index, roster.CopyRecord(true)))
 	set(0, time.Second)
 	if to, ok := expirable(); ok {
 		t.Errorf("by time in a copy: %+v", to)

@@ -2,19 +2,19 @@ package workers
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"iter"
 	"math"
-	"os"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/opinfo"
+	"github.com/ballastdb/ballast/internal/panics"
 	"github.com/ballastdb/ballast/internal/wait"
 	"github.com/ballastdb/ballast/internal/workerkind"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -32,7 +32,8 @@ type SinkCluster interface {
 // SinkConfig configures a sink. All fields but After are required.
 type SinkConfig struct {
 	// Name is the name under which the cluster keeps the position: see workerkind.Record.
-	Name string
+	Name  string
+	Route Route
 	// After is the position of a sink that does not exist yet. nil: the newest entry.
 	After *uint64
 	// Lease is how long another process waits before it takes over from this one.
@@ -61,12 +62,14 @@ var (
 var ErrDeleted = errors.New("the cluster does not have this sink any more: it was deleted, or the cluster was restored to a time before " +
 	"the sink existed. Start the sink again with --after; without that flag, the sink begins with the next new entry")
 
+// errOtherRoute ends a process that would otherwise stand by while the position passes its events.
+var errOtherRoute = errors.New("it has another target or filter, so this process would miss its events. " +
+	"Give each receiver its own --name. If you are changing the target or the filter, restart that process with the change too")
+
 // RunSink delivers events until ctx ends. It waits for a receiver or a cluster that is unavailable,
 // and returns an error only if a person has to act. It calls begin each time it gets the lease.
 func RunSink(ctx context.Context, cluster SinkCluster, c SinkConfig, begin func(*Turn) Delivery) error {
-	host, _ := os.Hostname() // only people read it
-	holder := fmt.Sprintf("%.60s/%d/%.6s", host, os.Getpid(), rand.Text())
-	s := &sink{SinkConfig: c, Cluster: cluster, Status: c.FirstStatus(), holder: holder}
+	s := &sink{SinkConfig: c, Cluster: cluster, Status: c.FirstStatus(), holder: workerkind.NewHolder(c.Route.digest())}
 	for {
 		t, err := s.acquire(ctx)
 		if err == nil {
@@ -113,7 +116,7 @@ func (s *sink) pollInterval() time.Duration { return min(time.Second, s.Lease/10
 // lease. So if its revision and renewal stay the same for a whole lease, the holder has stopped
 // sending. Only durations are compared, never two machines' clocks.
 func (s *sink) acquire(ctx context.Context) (*Turn, error) {
-	var revision, renewal uint64
+	var seen *ballastv1.Sink
 	var since time.Time
 	for {
 		list, err := s.Cluster.Sinks(ctx, s.Name)
@@ -129,10 +132,13 @@ func (s *sink) acquire(ctx context.Context) (*Turn, error) {
 		case s.After != nil:
 			record.Position = *s.After
 		}
-		if record.GetRevision() != revision || record.GetRenewal() != renewal {
-			revision, renewal, since = record.GetRevision(), record.GetRenewal(), time.Now()
-		}
 		holder := record.GetHolder()
+		if seen == nil || record.GetRevision() != seen.GetRevision() || record.GetRenewal() != seen.GetRenewal() {
+			if workerkind.RoutesDiffer(holder, s.holder) && hasRenewed(seen, record) {
+				return nil, s.giveWay(ctx, holder)
+			}
+			seen, since = proto.CloneOf(record), time.Now()
+		}
 		if holder == "" || holder == s.holder || time.Since(since) >= time.Duration(record.GetLease()) {
 			record.Holder, record.Lease = s.holder, int64(s.Lease)
 			asked := time.Now()
@@ -151,10 +157,11 @@ func (s *sink) acquire(ctx context.Context) (*Turn, error) {
 			continue
 		}
 		if !s.Status.Standby {
-			if err := s.checkOwner(ctx); err != nil {
+			if err := s.probe(ctx, ""); err != nil { // a process that may not save would fail when it is needed
 				return nil, err
 			}
-			s.Logger.Info("another process holds the lease, so this one stands by", "holder", holder, "lease", time.Duration(record.GetLease()))
+			s.Logger.Info("another process holds the lease, so this one stands by",
+				"holder", workerkind.HolderName(holder), "lease", time.Duration(record.GetLease()))
 		}
 		s.Status.Standby, s.Status.Waiting = true, false
 		s.noteRecord(record, list.GetNewestSequence())
@@ -165,10 +172,24 @@ func (s *sink) acquire(ctx context.Context) (*Turn, error) {
 	}
 }
 
-// checkOwner returns an error if this caller may not save the sink. It would otherwise stand by,
-// and fail when it is needed. No sink has the revision of this request, so nothing is saved.
-func (s *sink) checkOwner(ctx context.Context) error {
-	_, err := s.Cluster.SaveSink(ctx, &ballastv1.SaveSinkRequest{Sink: &ballastv1.Sink{Name: s.Name, Revision: math.MaxUint64}})
+// hasRenewed reports whether a change of a sink shows that its holder runs. A holder that was
+// killed stays in the record, and an election changes the renewal too.
+func hasRenewed(before, after *ballastv1.Sink) bool {
+	return before.GetHolder() == after.GetHolder() && before.GetRenewal()>>32 == after.GetRenewal()>>32
+}
+
+// giveWay tells the leader that this process ends because of a holder, and returns that error.
+func (s *sink) giveWay(ctx context.Context, holder string) error {
+	if err := s.probe(ctx, s.holder); err != nil {
+		return err
+	}
+	return fmt.Errorf("the process %s holds the sink %s, and %w", workerkind.HolderName(holder), s.Name, errOtherRoute)
+}
+
+// probe sends a save that the leader checks and does not store, because no sink has its revision.
+func (s *sink) probe(ctx context.Context, holder string) error {
+	record := &ballastv1.Sink{Name: s.Name, Revision: math.MaxUint64, Holder: holder}
+	_, err := s.Cluster.SaveSink(ctx, &ballastv1.SaveSinkRequest{Sink: record})
 	return err
 }
 
@@ -202,7 +223,9 @@ func (s *sink) explainExpired(err error) error {
 func isPermanent(err error) bool {
 	status, is := errors.AsType[*client.StatusError](err)
 	if !is {
-		return errors.Is(err, ErrDeleted) || errors.Is(err, client.ErrInvalid) || errors.Is(err, opinfo.ErrNewerKind)
+		_, panicked := errors.AsType[*panics.Error](err)
+		return panicked || errors.Is(err, ErrDeleted) || errors.Is(err, errOtherRoute) || errors.Is(err, client.ErrInvalid) ||
+			errors.Is(err, opinfo.ErrNewerKind)
 	}
 	switch status.Code {
 	case codes.InvalidArgument, codes.PermissionDenied, codes.Unauthenticated, codes.Unimplemented:

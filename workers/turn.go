@@ -11,6 +11,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/opinfo"
+	"github.com/ballastdb/ballast/internal/panics"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -63,11 +64,13 @@ func newTurn(s *sink, record *ballastv1.Sink, savedAt time.Time) *Turn {
 }
 
 // Go runs a request in another goroutine. Then the goroutine of the Delivery calls finish. The turn
-// waits for both before it ends.
+// waits for both before it ends. If the request panics, the sink stops without calling finish.
 func (t *Turn) Go(request, finish func()) {
 	t.inFlight++
 	go func() {
-		request()
+		if err := panics.Catch(func() error { request(); return nil }); err != nil {
+			finish = func() { t.Stop(err) }
+		}
 		t.answers <- finish
 	}()
 }
@@ -90,7 +93,7 @@ func (t *Turn) run(ctx context.Context, d Delivery) error {
 	expiry := time.AfterFunc(time.Until(t.leaseEnd()), func() { end(errLeaseEnded) })
 	defer expiry.Stop()
 	t.follow(leased)
-	end(t.loop(leased, d, expiry))
+	end(panics.Catch(func() error { return t.loop(leased, d, expiry) }))
 	for t.inFlight > 0 {
 		t.finish(<-t.answers)
 	}

@@ -24,13 +24,13 @@ func TestACopyKeepsOldEntriesUntilAnOperatorDecides(t *testing.T) {
 	}
 	after("settings set journal_retention_time=10d --forget", true)
 	for _, decision := range []string{"settings set journal_retention_time=10d --forget", "token confirm --allow-workers"} {
-		if err := m.OperatorConfig.Commands.Announce(fakes.Context(t), roster.WorkersWaitRecord(true)); err != nil {
+		if err := m.OperatorConfig.Commands.Announce(fakes.Context(t), roster.CopyRecord(true)); err != nil {
 			t.Fatal(err)
 		}
 		after("settings set transfer_rate=16MiB", false, "not error")
 		after("settings set journal_retention_time=10d", false, "repeat the command with --forget")
 		after(decision, true, "not error")
-		if waits := m.Fsm.Precautions().WorkersWait; waits == (decision == "token confirm --allow-workers") {
+		if waits := m.Fsm.Precautions().WorkersWait(); waits == (decision == "token confirm --allow-workers") {
 			t.Errorf("after %s, workers wait: %t", decision, waits)
 		}
 	}

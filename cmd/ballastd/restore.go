@@ -222,18 +222,23 @@ func restoredText(r *offline.Restored, o offline.RestoreOptions, until archive.U
 		say("  hold %q of %s on account %q", h.ID, amount.Format(h.Remaining, uint32(h.Scale)), h.Account)
 	}
 	if r.TokensOff > 0 {
-		say("%s off, because one may have been revoked since. The command below asks about them.",
-			render.Count(r.TokensOff, "token is", "tokens are"))
+		say("%s off, because one may have been revoked since.", render.Count(r.TokensOff, "token is", "tokens are"))
 	}
 	if r.ClusterVersion < feature.OldestServed {
 		say("warning: %s. The command below asks for the raise, which cannot be undone: read docs/runbooks/version-not-served.md.",
 			feature.NotServed(r.ClusterVersion))
 	}
-	when := "Start this member. Then, before callers and workers use it"
-	if next.forPlan {
-		when = "Before callers and workers use the cluster"
+	if !next.forPlan {
+		say("Start this member.")
 	}
-	say("Later entries are dropped, including freezes and paid top-ups. %s, run:", when)
+	say("Later entries are dropped, including freezes and paid top-ups, so top-ups and events wait.")
+	if r.MayBeCopy {
+		say("This cluster may be a copy. A split or a staging copy follows its own steps, which end with: " +
+			"ballast token confirm --allow-workers")
+		say("Only if this cluster replaces the old one, finish the restore before callers use it:")
+	} else {
+		say("Finish the restore before callers use the cluster:")
+	}
 	if until == (archive.Until{}) {
 		say("  ballast cluster finish-restore %s", next.source)
 	} else { // an earlier moment is chosen to drop a mistake
@@ -244,10 +249,6 @@ func restoredText(r *offline.Restored, o offline.RestoreOptions, until archive.U
 	if !next.forPlan {
 		say("Add --processor and --secret-file with the URL and the secret that your top-up workers use, " +
 			"and --postgres with your sink's database.")
-	}
-	if r.WorkersWait {
-		say("This cluster may be a copy, so it charges no card and sends no webhook. The command above asks whether it replaces " +
-			"production. To allow workers later, run: ballast token confirm --allow-workers")
 	}
 	if r.ExpirySuspended {
 		say("journal_retention_time is suspended: old entries stay until you allow workers, or set the retention again.")

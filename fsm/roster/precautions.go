@@ -22,9 +22,11 @@ const (
 	// nowhere is its member address, which the format requires.
 	nowhere = "127.0.0.1:0"
 
-	// WorkersWaitID is the id of the record that holds workers back until it is removed.
-	WorkersWaitID = precautionPrefix + "workers wait"
-	// expirySuspended is the value of that record while entries do not expire by time.
+	// Each of these records holds workers back until it is removed. They are two, because a
+	// recovery writes its record without reading the state, and a copy must stay a copy.
+	unfinishedID = precautionPrefix + "unfinished"
+	copyID       = precautionPrefix + "workers wait"
+	// expirySuspended is the value of a copy's record while entries do not expire by time.
 	expirySuspended = "expiry suspended"
 )
 
@@ -34,12 +36,28 @@ type Precautions struct {
 	// Origin names the history that the cluster was last restored or recovered from, as an archive
 	// does. After a restore from a backup it is only a cluster id.
 	Origin string
-	// WorkersWait means that the cluster may be a copy, which must do nothing outside.
-	WorkersWait bool
+	// Unfinished means that the cluster has kept its id, and may lack dropped entries and payments.
+	Unfinished bool
+	// MayBeCopy means that the cluster has a new id, so the old one may still do all work outside.
+	MayBeCopy bool
 	// ExpirySuspended means that such a copy keeps entries that are older than its retention.
 	ExpirySuspended bool
 	// Lost is in order of After.
 	Lost []LostNumbers
+}
+
+// WorkersWait reports whether the cluster must charge no card and send no event.
+func (p Precautions) WorkersWait() bool { return p.Unfinished || p.MayBeCopy }
+
+// WaitRecords returns the ids of the records that make workers wait.
+func (p Precautions) WaitRecords() (ids []string) {
+	if p.Unfinished {
+		ids = append(ids, unfinishedID)
+	}
+	if p.MayBeCopy {
+		ids = append(ids, copyID)
+	}
+	return ids
 }
 
 // NoEnd is LostNumbers.Highest unless the lost history's end is known.
@@ -83,8 +101,11 @@ func (n LostNumbers) Record() Member {
 // Records returns the records that add these precautions to a roster's.
 func (p Precautions) Records() []Member {
 	records := []Member{precaution(originID, p.Origin)}
-	if p.WorkersWait {
-		records = append(records, WorkersWaitRecord(p.ExpirySuspended))
+	if p.Unfinished {
+		records = append(records, precaution(unfinishedID, ""))
+	}
+	if p.MayBeCopy {
+		records = append(records, CopyRecord(p.ExpirySuspended))
 	}
 	for _, n := range p.Lost {
 		records = append(records, n.Record())
@@ -92,12 +113,12 @@ func (p Precautions) Records() []Member {
 	return records
 }
 
-// WorkersWaitRecord returns the record that marks a cluster as a possible copy.
-func WorkersWaitRecord(suspendExpiry bool) Member {
+// CopyRecord returns the record that marks a cluster as a possible copy.
+func CopyRecord(suspendExpiry bool) Member {
 	if suspendExpiry {
-		return precaution(WorkersWaitID, expirySuspended)
+		return precaution(copyID, expirySuspended)
 	}
-	return precaution(WorkersWaitID, "")
+	return precaution(copyID, "")
 }
 
 func precaution(id, value string) Member {
@@ -118,8 +139,10 @@ func (r *Roster) Precautions() (p Precautions) {
 		switch m := decode(rec); m.ID {
 		case originID:
 			p.Origin = m.ClientAddress
-		case WorkersWaitID:
-			p.WorkersWait, p.ExpirySuspended = true, m.ClientAddress == expirySuspended
+		case unfinishedID:
+			p.Unfinished = true
+		case copyID:
+			p.MayBeCopy, p.ExpirySuspended = true, m.ClientAddress == expirySuspended
 		default:
 			n := LostNumbers{StoppedEarly: strings.HasSuffix(m.ClientAddress, stoppedEarly)}
 			_, err := fmt.Sscanf(m.ID+" "+m.ClientAddress, lostNumbersID+" "+lostNumbersValue, &n.After, &n.Highest, &n.GuardedSince)

@@ -210,10 +210,15 @@ var (
 		"one of a ledger's own accounts has used a tenth of its 64 bits; critical at three quarters",
 		"lower very large allowances, or move the customers to a new ledger with a smaller scale",
 		"do not wait for grants to expire: what expires or is used never gives room back")
+	RestoreUnfinished = define("restore-unfinished", Warning, "restore-from-backup.md", "BallastWorkersWait",
+		"top-ups and events wait, because a restore or a recovery of the cluster is unfinished",
+		"run ballast cluster finish-restore",
+		"do not renew tokens or start callers before that: entries and card payments may be missing")
 	WorkersWait = define("workers-wait", Note, "restore-from-backup.md", "BallastWorkersWait",
-		"top-ups and webhooks wait, because the cluster was restored under another id",
-		"if it replaces production, run ballast cluster finish-restore, or if you have, ballast token confirm --allow-workers",
-		"do not allow them in a copy whose workers reach real cards or receivers")
+		"top-ups and events wait, because the cluster was restored under another id",
+		"if it replaces the old cluster, its restore is unfinished: run ballast cluster finish-restore. "+
+			"A split or a staging copy ends with ballast token confirm --allow-workers",
+		"do not allow the workers in a copy whose workers reach real cards or receivers")
 	PricedTopUpsWait = define("priced-top-ups-wait", Warning, "", "BallastCondition",
 		"a top-up with a price is due, and no worker has asked for such top-ups in the last minute",
 		"run ballast topup worker, or let your own worker charge the price and lease with priced",
@@ -435,6 +440,10 @@ var (
 	WorkerBehind = define("worker-behind", Warning, "worker-down.md", "BallastWorkerBehind BallastWorkerFailing",
 		"a worker fails, or is 5 minutes behind",
 		"check its log and what it sends to", "do not reset it, unless its error says so: it keeps trying by itself")
+	SinkNameTaken = define("sink-name-taken", Warning, "worker-down.md", "BallastCondition",
+		"a sink's process has exited in the last 10 minutes, because a running process with another target or filter holds its name",
+		"give each receiver its own --name; if you are changing the target or the filter, restart all processes with the change",
+		"do not stop the running process to make room: its own receiver would then miss events")
 	WorkerVersion = define("worker-version", Warning, "worker-down.md", "",
 		"a worker's release is not the leader's",
 		"finish the upgrade with ballast cluster upgrade", "do not raise the cluster version before that")

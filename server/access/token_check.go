@@ -10,6 +10,7 @@ import (
 
 	"google.golang.org/grpc/status"
 
+	"github.com/ballastdb/ballast/fsm/roster"
 	"github.com/ballastdb/ballast/fsm/tokens"
 	"github.com/ballastdb/ballast/internal/tlsauth"
 	"github.com/ballastdb/ballast/internal/wait"
@@ -26,6 +27,8 @@ type TokenCheck struct {
 	Token func(hash [32]byte) (tokens.Token, bool)
 	// ClusterVersion returns the cluster version in this member's state.
 	ClusterVersion func() uint32
+	// Precautions says whether a restore is unfinished.
+	Precautions func() roster.Precautions
 	// Uninformed returns why this member may not know which tokens are valid, or "".
 	Uninformed func() string
 	// Leader returns the leader that this member knows, or nil.
@@ -51,8 +54,7 @@ func (tc *TokenCheck) Bearer(secret string) (Bearer, error) {
 	case !known:
 		return Bearer{}, errors.New("unknown token: it is mistyped, was revoked, or belongs to another cluster (ballast token list)")
 	case t.Cluster != tc.Cluster:
-		return Bearer{}, tokenError(t.Name, fmt.Errorf("the token %s was created before this cluster was restored from a backup, "+
-			"and may have been revoked since: an operator must replace its secret (ballast token renew %s --overlap 0)", t.Name, t.Name))
+		return Bearer{}, tokenError(t.Name, whyOff(t.Name, tc.Precautions()))
 	case t.Replaced && !tc.Clock().Before(ends):
 		return Bearer{Used: used}, tokenError(t.Name, fmt.Errorf("the token %s was renewed, and this old secret expired on %s: use the new one",
 			t.Name, ends.UTC().Format(time.RFC3339)))
@@ -64,6 +66,21 @@ func (tc *TokenCheck) Bearer(secret string) (Bearer, error) {
 		Cluster: t.Cluster, Role: tlsauth.Role(t.Role), Name: TokenName + t.Name, Session: IsSession(t),
 		Ledgers: t.Limits(), Prefix: t.Prefix, RefundWithin: time.Duration(t.RefundWithin), Used: used,
 	}, nil
+}
+
+// whyOff explains a token that a restore has switched off. A new secret would let its callers in,
+// so an unfinished restore comes first.
+func whyOff(name string, p roster.Precautions) error {
+	switch {
+	case p.MayBeCopy:
+		return fmt.Errorf("the token %s is off, because this cluster was restored under another id. If it replaces the old cluster, "+
+			"its restore is unfinished: an operator must run ballast cluster finish-restore. A split or a staging copy has its own steps", name)
+	case p.Unfinished:
+		return fmt.Errorf("the token %s is off, because this cluster was restored, and the restore is unfinished: "+
+			"an operator must run ballast cluster finish-restore", name)
+	}
+	return fmt.Errorf("the token %s was created before this cluster was restored from a backup, and may have been revoked since: "+
+		"an operator must replace its secret (ballast token renew %[1]s --overlap 0)", name)
 }
 
 // Describe returns the name of a secret's token, and whether its role may write. Neither ever

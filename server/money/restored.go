@@ -46,8 +46,11 @@ func (m *Service) RefusedLostNumber() bool {
 // dropped apply pass, because no charge follows them. The failure is one of a request's own, so
 // that a client sends the other operations of a shared request again without it.
 func (a *admission) mayLease(i int, p *ballastv1.Operation) *outcome.Failure {
-	if p.GetLeaseTopUp() == nil || a.store == nil || strings.HasPrefix(p.GetId(), opid.Restored) || !a.store.Precautions().WorkersWait {
+	if p.GetLeaseTopUp() == nil || a.store == nil || strings.HasPrefix(p.GetId(), opid.Restored) {
 		return nil
 	}
-	return outcome.Invalid("operations[%d].lease_top_up: %s", i, outcome.WorkersWaitText)
+	if precautions := a.store.Precautions(); precautions.WorkersWait() {
+		return outcome.Invalid("operations[%d].lease_top_up: %s", i, outcome.WorkersWaitText(precautions.MayBeCopy))
+	}
+	return nil
 }

@@ -44,8 +44,8 @@ func (m *Service) LeaseTopUps(ctx context.Context, r *ballastv1.LeaseTopUpsReque
 			return nil, failure
 		}
 	}
-	if m.cfg.Store.Precautions().WorkersWait {
-		return nil, outcome.WorkersWait()
+	if p := m.cfg.Store.Precautions(); p.WorkersWait() {
+		return nil, outcome.WorkersWait(p.MayBeCopy)
 	}
 	if len(due) == 0 {
 		return &ballastv1.LeaseTopUpsResponse{}, nil

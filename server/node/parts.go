@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/ballastdb/ballast/fsm/roster"
 	"github.com/ballastdb/ballast/fsm/tokens"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
@@ -38,6 +39,7 @@ func (n *node) openTokens() error {
 		Leader:     func() *ballastv1.LeaderHint { return cluster.LeaderHint(n.raft, n.machine)() },
 		Uninformed: n.monitoring.uninformed, Watch: &n.monitoring.tokens, Clock: n.timeOfDay,
 		ClusterVersion: func() uint32 { return n.machine.ClusterVersion() },
+		Precautions:    func() roster.Precautions { return n.machine.Precautions() },
 	}
 	n.security.Guard.AdmitWorker = n.parts.tokens.AdmitWorker
 	return n.secure(n.dir.Identity(), n.parts.tokens.Bearer)

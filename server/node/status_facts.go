@@ -27,7 +27,7 @@ func (mo *monitoring) ownFacts() status.Facts {
 			f.EndingAuthority = c.Subject.String()
 		}
 	}
-	f.Workers, f.EndingTokens = mo.workers.Known, mo.endingTokens
+	f.Workers, f.Rivals, f.EndingTokens = mo.workers.Known, mo.workers.Rivals, mo.endingTokens
 	f.Panics = mo.Panics.Summary()
 	if mo.DroppedLines != nil {
 		f.DroppedLines = mo.DroppedLines()

@@ -27,9 +27,10 @@ type Aftercare struct {
 	Expiring   []ledger.Hold
 	// TokensOff is the number of tokens that wait for an operator's confirmation.
 	TokensOff int
-	// WorkersWait means that top-ups and webhooks wait for that too.
-	WorkersWait bool
-	// ExpirySuspended means that no entry expires by time until then.
+	// MayBeCopy means that the cluster has a new id, or was restored from such a cluster whose
+	// workers were not allowed.
+	MayBeCopy bool
+	// ExpirySuspended means that no entry expires by time until its workers are allowed.
 	ExpirySuspended bool
 }
 
@@ -85,7 +86,7 @@ func (a *Aftercare) plan(
 	lost := roster.LostAfter(then.Journal.Sequence)
 	lost.StoppedEarly = from.stopsEarly
 	precautions, err := takePrecautions(lost,
-		roster.Precautions{Origin: from.origin, WorkersWait: mayBeCopy, ExpirySuspended: mayBeCopy && state.ExpiresByTime()})
+		roster.Precautions{Origin: from.origin, MayBeCopy: mayBeCopy, ExpirySuspended: mayBeCopy && state.ExpiresByTime()})
 	if err != nil {
 		return nil, err
 	}
@@ -94,7 +95,7 @@ func (a *Aftercare) plan(
 			return nil, err
 		}
 	}
-	a.WorkersWait = state.Precautions().WorkersWait
+	a.MayBeCopy = state.Precautions().MayBeCopy
 	a.ExpirySuspended = state.Precautions().ExpirySuspended
 	a.Expiring = state.HoldsDueBefore(resumes)
 	if len(due) > 0 {
@@ -103,10 +104,12 @@ func (a *Aftercare) plan(
 	return entries, nil
 }
 
-// takePrecautions returns the first commands of a history that leaves its origin.
-// They fit every cluster version, and do not move log time.
+// takePrecautions returns the first commands of a history that leaves its origin. They fit every
+// cluster version, and do not move log time. Workers always wait, because a dropped payment would
+// be charged again.
 func takePrecautions(lost roster.LostNumbers, precautions roster.Precautions) (commands [][]byte, _ error) {
 	precautions.Lost = []roster.LostNumbers{lost}
+	precautions.Unfinished = !precautions.MayBeCopy
 	for _, record := range precautions.Records() {
 		command, err := proposal.EncodeAnnounce(0, fsm.FirstVersion, proposal.Member(record))
 		if err != nil {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"github.com/hashicorp/raft"
+
 	"github.com/ballastdb/ballast/fsm/roster"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/outcome"
@@ -29,7 +31,10 @@ func (s *RestoreService) GetPrecautions(
 		return nil, err
 	}
 	p := s.operator.cfg.Store.Precautions()
-	answer := &ballastv1.GetPrecautionsResponse{Origin: p.Origin, WorkersWait: p.WorkersWait}
+	answer := &ballastv1.GetPrecautionsResponse{Origin: p.Origin, WorkersWait: p.WorkersWait()}
+	if p.Unfinished && !p.MayBeCopy {
+		answer.KeepsId = new(true)
+	}
 	if p.ExpirySuspended {
 		answer.ExpirySuspended = new(true)
 	}
@@ -51,8 +56,8 @@ func (s *RestoreService) AllowWorkers(ctx context.Context, _ *ballastv1.AllowWor
 		return nil, failure
 	}
 	defer c.end()
-	if o.cfg.Store.Precautions().WorkersWait {
-		if err := o.cfg.Commands.Forget(c.ctx, roster.WorkersWaitID); err != nil {
+	for _, id := range o.cfg.Store.Precautions().WaitRecords() {
+		if err := o.cfg.Commands.Forget(c.ctx, raft.ServerID(id)); err != nil {
 			return nil, outcome.WithLeader(err, o.leader)
 		}
 	}

@@ -81,7 +81,7 @@ func (o *Service) SetSettings(
 	}
 	// This comes second, so that the old retention never applies in between.
 	if r.GetSettings().GetJournalRetentionTime() != nil && o.cfg.Store.Precautions().ExpirySuspended {
-		if err := o.cfg.Commands.Announce(c.ctx, roster.WorkersWaitRecord(false)); err != nil {
+		if err := o.cfg.Commands.Announce(c.ctx, roster.CopyRecord(false)); err != nil {
 			return nil, outcome.WithLeader(err, o.leader)
 		}
 	}

@@ -50,6 +50,7 @@ type Sinks struct {
 type recentSaves struct {
 	renewals  uint32
 	writtenAt time.Time
+	rival     rival
 }
 
 // Sinks returns the sink service of the cluster.
@@ -122,10 +123,11 @@ func (s *Sinks) save(ctx context.Context, r *ballastv1.SaveSinkRequest, wanted s
 	if err := s.authorize(ctx, &stored, &wanted); err != nil {
 		return false, 0, err
 	}
-	if wanted.Holder != "" && s.operator.cfg.Store.Precautions().WorkersWait {
-		return false, 0, outcome.WorkersWait()
+	if p := s.operator.cfg.Store.Precautions(); wanted.Holder != "" && p.WorkersWait() {
+		return false, 0, outcome.WorkersWait(p.MayBeCopy)
 	}
 	if exists && (stored.Revision != wanted.Revision || s.renewal(wanted.Name) != r.GetSink().GetRenewal()) {
+		s.noteRival(&stored, wanted.Holder)
 		return false, 0, nil
 	}
 	if err := s.checkPosition(r); err != nil {

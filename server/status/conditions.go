@@ -76,8 +76,11 @@ func detect(f *Facts) (found []conditions.Condition) {
 	if f.Workers != nil {
 		found = append(found, conditions.OfPredecessor(f.Workers())...)
 	}
-	if f.Precautions.WorkersWait {
-		found = append(found, conditions.WorkersWait.New("%s", conditions.WorkersWait.Cause))
+	if f.Rivals != nil {
+		found = append(found, f.Rivals()...)
+	}
+	if f.Precautions.WorkersWait() {
+		found = append(found, conditions.OfRestore(f.Precautions.MayBeCopy))
 	} else if f.PricedTopUpsWait {
 		found = append(found, conditions.PricedTopUpsWait.New("%s", conditions.PricedTopUpsWait.Cause))
 	}

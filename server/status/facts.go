@@ -26,8 +26,9 @@ type Facts struct {
 	Load LoadFacts
 	// Up is when the member had started all its parts, or zero.
 	Up time.Time
-	// Workers and EndingTokens are functions, because they are not always needed. They are nil
-	// while the member starts. Tokens end at Unix nanoseconds.
+	// Workers, Rivals and EndingTokens are functions, because they are not always needed. They are
+	// nil while the member starts. Tokens end at Unix nanoseconds.
+	Rivals       func() []conditions.Condition
 	Workers      func() []*ballastv1.Worker
 	EndingTokens func() map[string]int64
 	// ClockAhead is how far this member's clock is ahead of the median of the voters' clocks.

@@ -30,7 +30,7 @@ func checkCallers(c *diagnosis) {
 	for _, w := range c.Callers.Workers.GetWorkers() {
 		active := slices.ContainsFunc(w.GetProcesses(), func(p *ballastv1.WorkerProcess) bool { return !p.GetStandby() })
 		if !active && !c.Callers.Workers.GetIncomplete() {
-			c.add(c.afterRestore(workerDown(w)))
+			c.add(workerDown(w))
 		}
 		for _, p := range w.GetProcesses() {
 			c.process(w, p)
@@ -41,15 +41,6 @@ func checkCallers(c *diagnosis) {
 			c.add(tokenEnding(t, c.At))
 		}
 	}
-}
-
-// afterRestore adds to the advice for a worker that is down. The cluster does not know whether its
-// restore was finished, and a worker that starts too early may charge a card twice.
-func (c *diagnosis) afterRestore(f Finding) Finding {
-	if c.Callers.Precautions.GetOrigin() == "" {
-		return f
-	}
-	return f.Advise("this cluster was restored or recovered, so first run ballast cluster finish-restore, unless you have; then %s", f.Do)
 }
 
 func workerDown(w *ballastv1.Worker) Finding {
@@ -70,6 +61,7 @@ func (c *diagnosis) process(w *ballastv1.Worker, p *ballastv1.WorkerProcess) {
 	who := fmt.Sprintf("the worker %s %s on %s", w.GetKind(), w.GetName(), p.GetHost())
 	switch lag := time.Duration(p.GetLagSeconds()) * time.Second; {
 	case w.GetKind() == workerkind.Archiver && conditions.IsPredecessorProblem(p.GetProblem()): // see checkArchivers
+	case c.waitsForRestore(p):
 	case p.GetProblem() != "":
 		c.add(conditions.WorkerBehind.New("%s has a problem (%s)", who, p.GetProblem()))
 	case lag > workerLag && w.GetKind() != workerkind.TrialRestore:

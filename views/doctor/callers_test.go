@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ballastdb/ballast/internal/conditions"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -52,13 +53,22 @@ func TestASinkOfAnUnknownKindMayRunAnyVersion(t *testing.T) {
 	}
 }
 
-func TestAWorkerThatIsDownAfterARestoreWaitsForItsFinish(t *testing.T) {
-	for origin, want := range map[string]bool{"": false, "old": true} {
-		e := well()
-		e.Callers.Workers = &ballastv1.ListWorkersResponse{Workers: []*ballastv1.Worker{{Kind: "postgres", Name: "books"}}}
-		e.Callers.Precautions = &ballastv1.GetPrecautionsResponse{Origin: origin}
-		if found := judge(e); len(found) != 1 || strings.Contains(found[0].Do, "finish-restore") != want {
-			t.Errorf("with the origin %q, it finds %v", origin, found)
-		}
+func TestOnlyAnUnfinishedRestoreNamesFinishRestore(t *testing.T) {
+	waiting := conditions.OfRestore(false)
+	e := well()
+	e.Callers = Callers{
+		Precautions: &ballastv1.GetPrecautionsResponse{Origin: "old", WorkersWait: true, KeepsId: new(true)},
+		Tokens:      []*ballastv1.Token{{Name: "shop", Unconfirmed: true}},
+		Workers: &ballastv1.ListWorkersResponse{Workers: []*ballastv1.Worker{
+			{Kind: "webhook", Name: "mail", Processes: []*ballastv1.WorkerProcess{{Problem: waiting.String()}}},
+		}},
+	}
+	if found := judge(e); len(found) != 1 || !strings.Contains(found[0].String(), "1 token is off: run ballast cluster finish-restore") {
+		t.Errorf("while the restore is unfinished, it finds %v", found)
+	}
+	e.Callers.Precautions = &ballastv1.GetPrecautionsResponse{Origin: "old"} // as after a split
+	e.Callers.Workers.Workers[0].Processes = nil
+	if found := judge(e); len(found) != 1 || strings.Contains(found[0].String(), "finish-restore") {
+		t.Errorf("afterwards, it finds %v", found)
 	}
 }

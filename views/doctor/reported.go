@@ -17,7 +17,7 @@ func checkReported(c *diagnosis) {
 			switch f.Check {
 			case conditions.NoSpare.Name, conditions.TwoHistories.Name, conditions.WorkersWait.Name, conditions.LostNumbers.Name,
 				conditions.ArchivePredecessor.Name, conditions.ExpirySuspended.Name, conditions.PricedTopUpsWait.Name,
-				conditions.RenewalsBehind.Name:
+				conditions.RenewalsBehind.Name, conditions.RestoreUnfinished.Name, conditions.SinkNameTaken.Name:
 				f.Member = "" // these are about the whole cluster
 			case conditions.CallerCertificateEnding.Name: // several members see each caller
 				f.Member = ""

@@ -9,6 +9,7 @@ import (
 	"github.com/ballastdb/ballast/archive/oldhistory"
 	"github.com/ballastdb/ballast/client/amount"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/timetext"
 )
 
@@ -74,7 +75,8 @@ func noteStaffLimits(ctx context.Context, a *cli.App, loss *dropped.Loss, showsC
 }
 
 func noteWorkers(a *cli.App, loss *dropped.Loss) {
-	if loss.Precautions.GetWorkersWait() {
-		a.Note("Top-ups and webhooks wait. If this cluster replaces production, end with: ballast token confirm --allow-workers")
+	if p := loss.Precautions; p.GetWorkersWait() {
+		c := conditions.OfRestore(!p.GetKeepsId())
+		a.Note("note: %s: %s.", c.What, c.Do)
 	}
 }

@@ -64,7 +64,7 @@ func NewFinishRestoreCommand(a *cli.App, processorFlags ProcessorFlags) *cobra.C
 	flags.BoolVar(&f.yes, "yes", false, "do not ask; tokens and workers then need their own flags")
 	flags.BoolVar(&f.dryRun, "dry-run", false, "only show the steps")
 	flags.BoolVar(&f.confirmTokens, "confirm-tokens", false, "switch the tokens on: none was revoked after the sources' end")
-	flags.BoolVar(&f.allowWorkers, "allow-workers", false, "let a cluster with a new id charge cards and send events")
+	flags.BoolVar(&f.allowWorkers, "allow-workers", false, "allow top-ups and events although the id is new, or work is left")
 	flags.BoolVar(&f.raise, "raise-version", false, "raise the cluster version as far as needed; this cannot be undone")
 	flags.BoolVar(&f.whole, "whole", false, "the old cluster has written nothing after the sources' end")
 	flags.BoolVar(&f.takeTables, "take-tables", false, "rewind tables although their cluster has another id, or ran on")
@@ -237,30 +237,58 @@ func (f *finisher) handOver(ctx context.Context) error {
 	if err := f.decideTokens(ctx, off); err != nil {
 		return err
 	}
-	switch {
-	case f.cards != nil && !loss.LookedUp:
-		a.Note("Do not start the top-up workers yet, because some card payments could not be looked up. Run the same command again.")
+	if f.cards != nil && !loss.LookedUp {
+		a.Note("The restore is unfinished, because some card payments could not be looked up. Run the same command again. " +
+			"If you have searched the processor yourself, give --no-lookups instead of --processor.")
 		return cli.CodeError{Code: cli.ExitFailed}
-	case !loss.Precautions.GetWorkersWait():
-	case f.allowWorkers || !f.yes && a.Confirm(ctx, "This cluster has a new id. Does it replace production, so that it may charge cards "+
-		"and send events?"):
-		if err := f.c.Operator().AllowWorkers(ctx); err != nil {
-			return cli.OperatorError(err)
-		}
+	}
+	isDone = isDone && !f.stuck
+	waits, err := f.decideWorkers(ctx, loss.Precautions, isDone)
+	switch {
+	case err != nil:
+		return err
+	case isDone:
+		f.sayNext(waits)
+		return nil
+	case waits:
+		a.Note("Some work is left for you, as listed above, so top-ups and events still wait. First do what needs no caller, and run the " +
+			"same command again. If you have seen to everything, but rows stay listed, add --allow-workers. Only then start the callers.")
 	default:
-		noteWorkers(a, loss)
+		a.Note("Some work is left for you, as listed above. First do what needs no caller, and run the same command again. " +
+			"Only then start the callers.")
+	}
+	return cli.CodeError{Code: cli.ExitFailed}
+}
+
+// decideWorkers finishes the restore, and otherwise reports that workers still wait. The operator
+// must agree if the cluster may be a copy, or if work is left.
+func (f *finisher) decideWorkers(ctx context.Context, p *ballastv1.GetPrecautionsResponse, isDone bool) (waits bool, _ error) {
+	switch {
+	case !p.GetWorkersWait():
+		return false, nil
+	case f.allowWorkers, isDone && p.GetKeepsId():
+	case !isDone, f.yes:
+		return true, nil
+	case !f.a.Confirm(ctx, "This cluster has a new id. Does it replace production, so that it may charge cards and send events?"):
+		return true, nil
+	}
+	if err := f.c.Operator().AllowWorkers(ctx); err != nil {
+		return true, cli.OperatorError(err)
+	}
+	f.a.Note("The restore is finished: top-ups and events are allowed.")
+	return false, nil
+}
+
+// sayNext ends a run that has left no work.
+func (f *finisher) sayNext(workersWait bool) {
+	if workersWait {
+		f.a.Note("Top-ups and events still wait. If this cluster replaces production, end with: ballast token confirm --allow-workers")
 	}
 	how := "."
 	if f.plan != "" {
 		how = ": ballast cluster apply " + cli.ShellWord(f.plan)
 	}
-	if !isDone || f.stuck {
-		a.Note("Some work is left for you, as listed above. First do what needs no caller, and run the same command again. "+
-			"Only then start the workers and the callers%s", how)
-		return cli.CodeError{Code: cli.ExitFailed}
-	}
-	a.Note("Next, start the workers and then the callers%s", how)
-	return nil
+	f.a.Note("Next, start the workers and then the callers%s", how)
 }
 
 // decideTokens switches the tokens on if the operator says so. Only a person can know whether one

@@ -12,6 +12,7 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	"github.com/ballastdb/ballast/cmd/internal/durationflag"
+	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/quantity"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/timetext"
@@ -185,7 +186,7 @@ func newTokenConfirmCommand(a *cli.App) *cobra.Command {
 		Example: "  ballast token confirm shop\n  ballast token confirm --allow-workers",
 		Args:    cli.Args("[NAME]"),
 	}
-	allow := cmd.Flags().Bool("allow-workers", false, "let a cluster with a new id charge cards and send webhooks")
+	allow := cmd.Flags().Bool("allow-workers", false, "let a split or a staging copy charge cards and send events")
 	confirm := a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
 		if err := c.Operator().ConfirmToken(ctx, args[0]); err != nil {
 			return cli.OperatorError(err)
@@ -214,13 +215,14 @@ func newTokenConfirmCommand(a *cli.App) *cobra.Command {
 func confirmWorkers(ctx context.Context, a *cli.App, c *client.Client, allow bool) error {
 	if !allow {
 		if precautions, err := c.Operator().Precautions(ctx); err == nil && precautions.GetWorkersWait() {
-			a.Note("Top-ups and webhooks still wait. If this cluster may charge cards and send events, add --allow-workers.")
+			wait := conditions.OfRestore(!precautions.GetKeepsId())
+			a.Note("note: %s: %s.", wait.What, wait.Do)
 		}
 		return nil
 	}
 	if err := c.Operator().AllowWorkers(ctx); err != nil {
 		return cli.OperatorError(err)
 	}
-	a.Note("Top-ups and webhooks are allowed.")
+	a.Note("Top-ups and events are allowed.")
 	return nil
 }

@@ -3,6 +3,7 @@ package workercmd
 import (
 	"cmp"
 	"context"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -36,7 +37,8 @@ func newSinkKafkaCommand(a *cli.App) *cobra.Command {
 	flags.StringVar(&config.SASL, "sasl", "", "log in with this `mechanism`: plain, scram-sha-256 or scram-sha-512")
 	flags.StringVar(&config.Compression, "compression", "none", "compress with this `codec`: gzip, snappy, lz4 or zstd")
 	cli.MarkRare(flags, brokersPage, "compression")
-	return brokerCommand(a, cmd, workerkind.Kafka, &config.Security, config.Check, config.Dial)
+	target := func() workers.Route { return workers.Route{Addresses: strings.Split(config.Brokers, ","), Place: config.Topic} }
+	return brokerCommand(a, cmd, workerkind.Kafka, &config.Security, target, config.Check, config.Dial)
 }
 
 func newSinkNATSCommand(a *cli.App) *cobra.Command {
@@ -56,15 +58,20 @@ func newSinkNATSCommand(a *cli.App) *cobra.Command {
 	flags.StringVar(&config.Domain, "domain", "", "`name` of the stream's JetStream domain")
 	flags.IntVar(&config.InFlight, "in-flight", 1, "`number` of messages sent at once; above 1, a failure can reorder them")
 	cli.MarkRare(flags, brokersPage, "nkey-file", "token-file", "domain", "in-flight")
-	return brokerCommand(a, cmd, workerkind.NATS, &config.Security, config.Check, config.Dial)
+	target := func() workers.Route {
+		return workers.Route{Addresses: strings.Split(config.URL, ","), Place: config.Domain + " " + config.Subject}
+	}
+	return brokerCommand(a, cmd, workerkind.NATS, &config.Security, target, config.Check, config.Dial)
 }
 
 // brokerCommand completes a command that publishes to a broker.
-func brokerCommand(a *cli.App, cmd *cobra.Command, kind string, s *broker.Security, check func() error, dial broker.Dial) *cobra.Command {
+func brokerCommand(
+	a *cli.App, cmd *cobra.Command, kind string, s *broker.Security, target func() workers.Route, check func() error, dial broker.Dial,
+) *cobra.Command {
 	sink := eventFlags{kind: kind, defaultKinds: []string{"all"}}
 	cmd.Args = cli.Args()
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if err := sink.parse(a, cmd.Flags(), nil); err != nil {
+		if err := sink.parse(a, cmd.Flags(), target(), nil); err != nil {
 			return err
 		}
 		roots, err := outbound.Roots(a.Getenv)

@@ -46,8 +46,9 @@ func (f *eventFlags) addFlags(flags *pflag.FlagSet) {
 	durationflag.Var(flags, &f.config.Lease, "lease", 15*time.Second, "how long another process waits before it takes over")
 }
 
-// parse completes the configuration and the filter. own is the error of the sink's own flags.
-func (f *eventFlags) parse(a *cli.App, flags *pflag.FlagSet, own error) (err error) {
+// parse completes the configuration and the filter. target is the route without the filter, and own
+// is the error of the sink's own flags.
+func (f *eventFlags) parse(a *cli.App, flags *pflag.FlagSet, target workers.Route, own error) (err error) {
 	if slices.Contains(f.ledgers, "") {
 		return cli.Usagef("--ledger is empty: name a ledger, or leave the flag out")
 	}
@@ -75,6 +76,8 @@ func (f *eventFlags) parse(a *cli.App, flags *pflag.FlagSet, own error) (err err
 	case !slices.Equal(f.kinds, []string{"all"}):
 		f.filter.Kinds, err = cli.ParseKinds(f.kinds)
 	}
+	target.Kinds, target.Ledgers = f.filter.Kinds, f.ledgers
+	f.config.Route = target
 	return cmp.Or(own, checkLease(f.config.Lease), err)
 }
 

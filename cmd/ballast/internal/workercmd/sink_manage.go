@@ -58,7 +58,8 @@ func newSinkListCommand(a *cli.App) *cobra.Command {
 		}}
 		list := []sinkView{}
 		for _, s := range all.GetSinks() {
-			v := sinkView{s.GetName(), s.GetPosition(), all.GetNewestSequence() - s.GetPosition(), len(s.GetFailed()), s.GetHolder(), s.GetOwner()}
+			holder := workerkind.HolderName(s.GetHolder())
+			v := sinkView{s.GetName(), s.GetPosition(), all.GetNewestSequence() - s.GetPosition(), len(s.GetFailed()), holder, s.GetOwner()}
 			list = append(list, v)
 			g.Add(v.Name, fmt.Sprint(v.Position), fmt.Sprint(v.Behind), fmt.Sprint(v.Failed), v.Holder, v.Owner)
 		}

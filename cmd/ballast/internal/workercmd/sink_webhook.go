@@ -18,11 +18,11 @@ const sinkWebhookHelp = `Send entries to a URL, signed as Standard Webhooks spec
 unless renewals are separate. The cluster keeps the position under --name, so you can start the same command on any machine.
 Give each receiver its own name.
 
-Without --kind it sends low_balance, cap_alert, allowance_alert, grant_ending, grant_expired, top_up_succeeded
-and top_up_declined.`
+Without --kind it sends low_balance, cap_alert, allowance_alert, grant_ending, grant_expired, top_up_succeeded,
+top_up_declined and top_up_held_back.`
 
 var defaultWebhookKinds = []string{
-	"low_balance", "cap_alert", "allowance_alert", "grant_ending", "grant_expired", "top_up_succeeded", "top_up_declined",
+	"low_balance", "cap_alert", "allowance_alert", "grant_ending", "grant_expired", "top_up_succeeded", "top_up_declined", "top_up_held_back",
 }
 
 func newSinkWebhookCommand(a *cli.App) *cobra.Command {
@@ -38,7 +38,7 @@ func newSinkWebhookCommand(a *cli.App) *cobra.Command {
 		Args:    cli.Args(),
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
-		if err := sink.parse(a, cmd.Flags(), checkWebhookFlags(&config)); err != nil {
+		if err := sink.parse(a, cmd.Flags(), workers.Route{Addresses: []string{receiver.url}}, checkWebhookFlags(&config)); err != nil {
 			return err
 		}
 		var renewals *eventFlags
