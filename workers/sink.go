@@ -223,8 +223,7 @@ func (s *sink) explainExpired(err error) error {
 func isPermanent(err error) bool {
 	status, is := errors.AsType[*client.StatusError](err)
 	if !is {
-		_, panicked := errors.AsType[*panics.Error](err)
-		return panicked || errors.Is(err, ErrDeleted) || errors.Is(err, errOtherRoute) || errors.Is(err, client.ErrInvalid) ||
+		return panics.Is(err) || errors.Is(err, ErrDeleted) || errors.Is(err, errOtherRoute) || errors.Is(err, client.ErrInvalid) ||
 			errors.Is(err, opinfo.ErrNewerKind)
 	}
 	switch status.Code {

@@ -27,7 +27,7 @@ var defaultWebhookKinds = []string{
 
 func newSinkWebhookCommand(a *cli.App) *cobra.Command {
 	sink := eventFlags{kind: workerkind.Webhook, defaultKinds: defaultWebhookKinds}
-	receiver := endpointFlags{urlFlag: "url", variable: "BALLAST_WEBHOOK_SECRET"}
+	receiver := endpointFlags{urlFlag: "url", variable: "BALLAST_WEBHOOK_SECRET", getenv: a.Getenv}
 	var config webhook.Config
 	var separateRenewals bool
 	cmd := &cobra.Command{
