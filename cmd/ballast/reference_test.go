@@ -19,7 +19,8 @@ func TestReferenceOfCommands(t *testing.T) {
 	var text strings.Builder
 	for _, group := range root.Groups() {
 		commands := slices.DeleteFunc(slices.Clone(root.Commands()), func(cmd *cobra.Command) bool { return cmd.GroupID != group.ID })
-		fmt.Fprintf(&text, "## %s\n\n%s\n", strings.TrimSuffix(group.Title, ":"), manual.Commands(commands))
+		table := manual.Commands(commands, func(cmd *cobra.Command) string { return cmd.Short })
+		fmt.Fprintf(&text, "## %s\n\n%s\n", strings.TrimSuffix(group.Title, ":"), table)
 	}
 	manual.Check(t, "reference/commands.md", "ballast", text.String())
 }

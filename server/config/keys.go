@@ -38,7 +38,7 @@ func (k Key) optional() bool { return k.set(&Config{}, "") == nil }
 func Keys() []Key {
 	return append([]Key{
 		{
-			"data_dir", "", "data directory, made by ballastd init, or by ballastd run if peers is set",
+			"data_dir", "", "data directory, made by ballastd init, or at the first start if peers is set",
 			text(func(c *Config) *string { return &c.DataDir }),
 		},
 		{"client_address", "127.0.0.1:7401", "host:port for clients", address(func(c *Config) *string { return &c.ClientAddress })},
@@ -117,7 +117,7 @@ func Keys() []Key {
 		{"log_format", "json", "json or text", oneOf(func(c *Config) *string { return &c.LogFormat }, "json", "text")},
 		{
 			"log_store", "wal", "kind of raft log: wal (segments) or boltdb (one file, slower); a member keeps the kind of its first " +
-				"start, unless you run ballastd convert-log",
+				"start, unless you convert the log",
 			oneOf(func(c *Config) *string {
 				return &c.LogStore
 			}, "boltdb", "wal"),

@@ -32,7 +32,8 @@ func loginKeys() []Key {
 		{"oidc_issuer", "", "URL of the OpenID Connect provider that signs staff in to the console, exactly as the provider " +
 			"writes it; none: only links do", optional(setIssuer)},
 		{"oidc_client_id", "", "the console's client id at that provider", path(func(c *Config) *string { return &c.Login.ClientID })},
-		{"oidc_client_secret_file", "", "file with the client's secret, read at each sign-in; none: it is a public client", optional(setSecretFile)},
+		{"oidc_client_secret_file", "", "file with the client's secret, read at each sign-in; " +
+			"none: it is a public client", optional(setSecretFile)},
 		{"oidc_ca", "", "PEM file of the certificate authorities of the provider; none: those of the system", optional(setLoginAuthorities)},
 		{"oidc_reader_groups", "", "groups that may read in the console, " +
 			"separated by commas; letter case matters", list(func(c *Config) *[]string { return &c.Login.ReaderGroups })},

@@ -7,8 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/spf13/cobra"
-
 	"github.com/ballastdb/ballast/proto"
 )
 
@@ -50,21 +48,30 @@ func Metrics(t testing.TB, worker http.Handler) string {
 	return strings.Join(rows, "")
 }
 
-// Commands returns a table of the commands that the help shows, and of all commands below them.
-func Commands(commands []*cobra.Command) string {
-	return Header("command", "what it does") + commandRows(commands)
+// Command has the methods of cobra's commands that a table needs. Only cmd/ may import cobra.
+type Command[C any] interface {
+	IsAvailableCommand() bool
+	HasAvailableSubCommands() bool
+	HasExample() bool
+	UseLine() string
+	Commands() []C
 }
 
-func commandRows(commands []*cobra.Command) string {
-	var rows strings.Builder
-	for _, cmd := range commands {
-		if !cmd.IsAvailableCommand() {
-			continue
+// Commands returns a table of the commands that the help shows, and of all commands below them.
+func Commands[C Command[C]](commands []C, describe func(C) string) string {
+	rows := []string{Header("command", "what it does")}
+	var add func(commands []C)
+	add = func(commands []C) {
+		for _, cmd := range commands {
+			if !cmd.IsAvailableCommand() {
+				continue
+			}
+			if !cmd.HasAvailableSubCommands() || cmd.HasExample() {
+				rows = append(rows, Row(Code(strings.TrimSuffix(cmd.UseLine(), " [flags]")), Markdown(describe(cmd))))
+			}
+			add(cmd.Commands())
 		}
-		if !cmd.HasAvailableSubCommands() || cmd.HasExample() {
-			rows.WriteString(Row(Code(strings.TrimSuffix(cmd.UseLine(), " [flags]")), Markdown(cmd.Short)))
-		}
-		rows.WriteString(commandRows(cmd.Commands()))
 	}
-	return rows.String()
+	add(commands)
+	return strings.Join(rows, "")
 }
