@@ -1,6 +1,7 @@
 package pgmove
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -51,7 +52,11 @@ func (m *Move) feedOf(c *client.Client) source {
 // Back lets PostgreSQL serve, and loses nothing. It books most entries while Ballast still serves.
 // A dry run books them, and rolls back.
 func (m *Move) Back(ctx context.Context, c *client.Client, dryRun bool) (b Booked, _ error) {
-	if m.serving == Postgres {
+	last, err := m.readSwitch(ctx, c)
+	if err != nil {
+		return b, err
+	}
+	if m.learn(last); m.serving == Postgres {
 		return b, ErrPostgresServes
 	}
 	if err := m.book(ctx, m.feedOf(c), &b); err != nil {
@@ -61,7 +66,7 @@ func (m *Move) Back(ctx context.Context, c *client.Client, dryRun bool) (b Booke
 		return b, m.list(ctx, &b, true)
 	}
 	m.serving = Neither
-	err := m.setFences(ctx, true)
+	err = m.setFences(ctx, true)
 	if err == nil {
 		err = m.commit(ctx)
 	}
@@ -70,6 +75,9 @@ func (m *Move) Back(ctx context.Context, c *client.Client, dryRun bool) (b Booke
 	}
 	if err == nil {
 		err = m.book(ctx, m.feedOf(c), &b)
+	}
+	if err == nil {
+		err = m.listDifferences(ctx, c, last)
 	}
 	if err == nil {
 		m.serving = Postgres
@@ -84,13 +92,21 @@ func (m *Move) Back(ctx context.Context, c *client.Client, dryRun bool) (b Booke
 // BackWithoutBallast lets PostgreSQL serve with the entries that the sink's tables have. Settle
 // brings the later ones.
 func (m *Move) BackWithoutBallast(ctx context.Context, dryRun bool) (b Booked, _ error) {
-	if m.serving == Postgres {
-		return b, ErrPostgresServes
+	last, err := m.switchInSink(ctx)
+	if err != nil {
+		return b, err
 	}
-	err := m.book(ctx, m.sinkTables(&b), &b)
+	if m.learn(last); m.serving == Postgres {
+		if !dryRun { // programs may know of a switch that a restore has taken from the sink's tables too
+			err = m.exec(ctx, "UPDATE ballast_move.state SET left_at = coalesce(left_at, greatest(clock_timestamp(), switched_at))")
+		}
+		return b, cmp.Or(err, ErrPostgresServes)
+	}
+	err = m.book(ctx, m.sinkTables(&b), &b)
 	if err == nil && !dryRun {
-		if err = m.conn.QueryRow(ctx, "SELECT clock_timestamp()").Scan(&m.leftAt); err == nil {
-			m.serving = Postgres
+		var now time.Time
+		if now, err = m.nextTime(ctx); err == nil {
+			m.serving, m.leftAt = Postgres, &now
 			err = m.commit(ctx)
 		}
 	}
@@ -103,7 +119,14 @@ func (m *Move) BackWithoutBallast(ctx context.Context, dryRun bool) (b Booked, _
 // Settle puts the ledger on standby, and books the entries that PostgreSQL lacks. force accepts a
 // ledger that is open although PostgreSQL records no way back.
 func (m *Move) Settle(ctx context.Context, c *client.Client, force bool) (b Booked, _ error) {
-	switch {
+	last, err := m.readSwitch(ctx, c)
+	if err != nil {
+		return b, err
+	}
+	if m.isOverruled(last) {
+		return b, errLacksSwitch
+	}
+	switch m.learn(last); {
 	case m.serving != Postgres:
 		return b, errors.New("nothing was changed, because PostgreSQL does not serve. To let it serve: ballast postgres move back")
 	case m.position == nil:
@@ -115,7 +138,7 @@ func (m *Move) Settle(ctx context.Context, c *client.Client, force bool) (b Book
 	}
 	if !report.IsFenced(account) && m.leftAt == nil && !force {
 		return b, fmt.Errorf("nothing was changed, because ledger %s is open, and this database records no way back. If your programs use "+
-			"this database, and a failover or a failure has undone a switch, add --force. That stops the ledger", m.ledger)
+			"this database, and the ledger was opened by mistake, add --force. That stops the ledger", m.ledger)
 	}
 	// A cluster that has another history refuses this read, before we stop its ledger.
 	if _, err := m.feedOf(c).read(ctx, func(*ballastv1.Entry) error { return nil }); err != nil {
@@ -125,6 +148,9 @@ func (m *Move) Settle(ctx context.Context, c *client.Client, force bool) (b Book
 		return b, err
 	}
 	if err := m.book(ctx, m.feedOf(c), &b); err != nil {
+		return b, err
+	}
+	if err := m.listDifferences(ctx, c, last); err != nil {
 		return b, err
 	}
 	m.leftAt = nil
@@ -137,7 +163,7 @@ func (m *Move) Settle(ctx context.Context, c *client.Client, force bool) (b Book
 func (m *Move) putOnStandby(ctx context.Context, c *client.Client) error {
 	account, err := m.readStandby(ctx, c)
 	if err == nil {
-		_, err = m.record(ctx, c, account, client.FullyFrozen, "gone back")
+		_, err = m.record(ctx, c, account, client.FullyFrozen, recordPrefix+"gone back")
 	}
 	return err
 }

@@ -31,6 +31,20 @@ var (
 		after: `SELECT array_agg(format('%L of %s', i.id, i.amount)) FROM unnest($1::text[], $2::text[]) i (id, amount)
 			WHERE NOT EXISTS (SELECT FROM ballast_move.changes c WHERE lower(c.id::text) = lower(i.id))`,
 	}
+	// A payment that is new, or that a row undoes, must show exactly how much of it has gone back.
+	refundsCheck = bookCheck{
+		fault: "has not kept the columns payment and refunded of ballast_move.changes, and a payment could be taken back twice",
+		before: `SELECT array_agg(i.id), array_agg(abs(coalesce(abs(c.refunded), 0) - i.undone)::text) FROM (
+			SELECT coalesce(undoes, id) AS id, coalesce(sum(amount) FILTER (WHERE undoes IS NOT NULL), 0) AS undone,
+				bool_or(kind = 'payment') AS is_new
+			FROM ballast_move.incoming WHERE undoes IS NOT NULL OR kind = 'payment' GROUP BY 1
+		) i LEFT JOIN ballast_move.changes c ON c.id::text = i.id AND ` + isPaymentSQL + ` WHERE is_new OR c.id IS NOT NULL`,
+		after: `SELECT array_agg(format('%L has %s, expected %s', i.id,
+				CASE WHEN c.id IS NULL THEN 'no row as a payment' ELSE trim_scale(coalesce(c.refunded, 0)::numeric)::text END,
+				trim_scale(i.undone::numeric)))
+			FROM unnest($1::text[], $2::text[]) i (id, undone) LEFT JOIN ballast_move.changes c ON c.id::text = i.id AND ` + isPaymentSQL + `
+			WHERE c.id IS NULL OR abs(coalesce(c.refunded, 0))::numeric <> i.undone::numeric`,
+	}
 	// The table may count refunds or periods in its own way, so any rise is enough.
 	keysCheck = bookCheck{
 		fault: "has not raised the column used of ballast_move.keys, and these accounts could spend that money again",
@@ -48,8 +62,9 @@ var (
 	}
 )
 
-// runBook books the rows of ballast_move.incoming, and empties that table.
-func (m *Move) runBook(ctx context.Context, b *Booked) error {
+// runBook books the rows of ballast_move.incoming, and empties that table. It adds the check of
+// the keys, if there are any.
+func (m *Move) runBook(ctx context.Context, b *Booked, checks ...bookCheck) error {
 	var count int
 	var hasKeys bool
 	err := m.conn.QueryRow(ctx, `SELECT count(*), to_regclass('ballast_move.keys') IS NOT NULL
@@ -57,7 +72,6 @@ func (m *Move) runBook(ctx context.Context, b *Booked) error {
 	if err != nil {
 		return err
 	}
-	checks := []bookCheck{balancesCheck, idsCheck}
 	if hasKeys {
 		checks = append(checks, keysCheck)
 	}
@@ -77,7 +91,8 @@ func (m *Move) runBook(ctx context.Context, b *Booked) error {
 			return err
 		}
 		if len(faults) > 0 {
-			return fmt.Errorf("ballast_move.book %s. Its changes were rolled back. Correct the function, and run the command again:\n  %s",
+			return fmt.Errorf("ballast_move.book %s. Its changes were rolled back. Correct the function or the view, "+
+				"and run the command again:\n  %s",
 				c.fault, strings.Join(faults[:min(len(faults), maxListed)], "\n  "))
 		}
 	}

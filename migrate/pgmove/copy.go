@@ -24,7 +24,7 @@ import (
 const (
 	perCall     = 1000 // accounts or ids
 	callsAtOnce = 8
-	maxListed   = 20 // problems in an error, and warnings
+	maxListed   = 20 // problems in an error
 )
 
 // Copied says what PostgreSQL had in its last snapshot, and what a command has changed for that.
@@ -51,8 +51,13 @@ type copier struct {
 	wallets map[string]*wallet
 	keys    map[keyCap]key
 	// sent has what was sent under each id.
-	sent map[string]payment
-	pass int
+	sent map[string]*sentID
+	// paymentsSent counts the payments among those ids.
+	paymentsSent int
+	pass         int
+	// switching is false for a copy ahead of time. That leaves refunds and disputes out, because the
+	// ledger cannot undo one if PostgreSQL wins the dispute.
+	switching bool
 
 	mu       sync.Mutex
 	problems []string
@@ -91,7 +96,7 @@ func (m *Move) newCopier(ctx context.Context, c *client.Client) (*copier, error)
 		return nil, err
 	}
 	k := &copier{
-		Move: m, client: c, scale: ledger.GetScale(), wallets: map[string]*wallet{}, keys: map[keyCap]key{}, sent: map[string]payment{},
+		Move: m, client: c, scale: ledger.GetScale(), wallets: map[string]*wallet{}, keys: map[keyCap]key{}, sent: map[string]*sentID{},
 		Copied: Copied{Ledger: m.ledger, Warnings: []string{}},
 	}
 	if err := k.checkSettled(ctx); err != nil {
@@ -124,8 +129,19 @@ func (k *copier) checkSettled(ctx context.Context) (err error) {
 	if k.standby, err = k.readStandby(ctx, k.client); err != nil {
 		return err
 	}
+	last, err := k.readSwitch(ctx, k.client)
+	if err != nil {
+		return err
+	}
 	switch {
+	case k.isOverruled(last):
+		return errLacksSwitch
+	case k.lacks(last) && k.position != nil:
+		return fmt.Errorf("nothing was changed, because ledger %s has served after a switch that this database lacks. %s", k.ledger, settleFirst)
 	case report.IsFenced(k.standby):
+		if k.lacks(last) { // the ledger was used before this move, as in a rehearsal
+			k.switchedAt = last.at
+		}
 	case k.position == nil:
 		return fmt.Errorf("nothing was changed, because ledger %s is not on standby. If PostgreSQL may overwrite all its balances: "+
 			"ballast ledger standby %[1]s", k.ledger)
@@ -355,9 +371,7 @@ func (k *copier) refuse(format string, args ...any) {
 func (k *copier) warn(format string, args ...any) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if len(k.Warnings) < maxListed {
-		k.Warnings = append(k.Warnings, fmt.Sprintf(format, args...))
-	}
+	k.Warnings = append(k.Warnings, fmt.Sprintf(format, args...))
 }
 
 func (k *copier) refusals() error {

@@ -185,7 +185,7 @@ func (m *Move) book(ctx context.Context, from source, b *Booked) error {
 		err = m.setAside(ctx, in.refusable, b)
 	}
 	if err == nil {
-		err = m.runBook(ctx, b)
+		err = m.runBook(ctx, b, balancesCheck, idsCheck, refundsCheck)
 	}
 	if reached.Sequence < in.through { // no link is known for that entry
 		reached = client.Position{Sequence: in.through}

@@ -39,6 +39,8 @@ type state struct {
 	serving      Side
 	// position is how far PostgreSQL has the ledger's entries, or nil before the first copy.
 	position *client.Position
+	// switchedAt is the time of the newest switch that PostgreSQL knows of.
+	switchedAt time.Time
 	// leftAt is when PostgreSQL began to serve again, or nil once that is settled.
 	leftAt *time.Time
 }
@@ -108,9 +110,9 @@ func (m *Move) excludeOthers(ctx context.Context) error {
 
 func (m *Move) readState(ctx context.Context) error {
 	var entry, link *int64
-	rows, _ := m.conn.Query(ctx, "SELECT ledger, sink, serving, entry, link, left_at FROM ballast_move.state") // rows has the error
+	rows, _ := m.conn.Query(ctx, "SELECT ledger, sink, serving, entry, link, switched_at, left_at FROM ballast_move.state") // rows has the error
 	_, err := pgx.CollectExactlyOneRow(rows, func(row pgx.CollectableRow) (any, error) {
-		return nil, row.Scan(&m.ledger, &m.sink, &m.serving, &entry, &link, &m.leftAt)
+		return nil, row.Scan(&m.ledger, &m.sink, &m.serving, &entry, &link, &m.switchedAt, &m.leftAt)
 	})
 	if entry != nil && link != nil {
 		m.position = &client.Position{Sequence: uint64(*entry), Link: uint64(*link)}
@@ -119,8 +121,8 @@ func (m *Move) readState(ctx context.Context) error {
 }
 
 func (m *Move) saveState(ctx context.Context) error {
-	return m.exec(ctx, "UPDATE ballast_move.state SET serving = $1, entry = $2, link = $3, left_at = $4",
-		string(m.serving), int64(m.position.Sequence), int64(m.position.Link), m.leftAt)
+	return m.exec(ctx, "UPDATE ballast_move.state SET serving = $1, entry = $2, link = $3, switched_at = $4, left_at = $5",
+		string(m.serving), int64(m.position.Sequence), int64(m.position.Link), m.switchedAt, m.leftAt)
 }
 
 func (m *Move) exec(ctx context.Context, sql string, args ...any) error {
@@ -153,12 +155,14 @@ func (m *Move) readStandby(ctx context.Context, c *client.Client) (*ballastv1.Ac
 	return account, err
 }
 
+const recordPrefix = "postgres move: "
+
 // record freezes or thaws the ledger's standby account, unless that has changed since it was read.
 // So no late copy of an earlier record can undo this one.
 func (m *Move) record(
-	ctx context.Context, c *client.Client, standby *ballastv1.Account, freeze client.Freeze, why string, options ...client.OpOption,
+	ctx context.Context, c *client.Client, standby *ballastv1.Account, freeze client.Freeze, reference string, options ...client.OpOption,
 ) (*ballastv1.Result, error) {
-	options = append(options, client.WithIfVersion(standby.GetVersion()), client.WithReference("postgres move: "+why))
+	options = append(options, client.WithIfVersion(standby.GetVersion()), client.WithReference(reference))
 	return c.SetFrozen(ctx, limits.StandbyAccount(m.ledger), freeze, options...)
 }
 

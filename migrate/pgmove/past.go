@@ -29,19 +29,47 @@ type payment struct {
 	isRefunded bool
 }
 
+// sentID is what was sent under an id.
+type sentID struct {
+	payment
+	readIn int // the last pass whose snapshot had it as a payment
+}
+
+// isPaymentSQL is true for the payments in ballast_move.changes.
+const isPaymentSQL = "((payment OR refunded <> 0) AND amount > 0)"
+
 // readChanges returns the payments and the recent ids that the ledger does not have yet.
 func (k *copier) readChanges(ctx context.Context) (changes []change, _ error) {
+	paymentsRead := 0
 	add := func(c change) {
-		if before, sent := k.sent[opid.Canonical(c.id)]; !sent || c.account != "" && c.payment != before {
-			k.sent[opid.Canonical(c.id)] = c.payment
+		id := opid.Canonical(c.id)
+		sent := k.sent[id]
+		isNew := sent == nil
+		if isNew {
+			sent = &sentID{}
+			k.sent[id] = sent
+		}
+		if c.account != "" && sent.readIn != k.pass {
+			paymentsRead++
+			sent.readIn = k.pass
+		}
+		if !isNew && (c.account == "" || c.payment == sent.payment) {
+			return
+		}
+		if sent.account != "" {
+			k.warnIfShort(c, sent.paid)
+		} else if c.account != "" {
+			k.paymentsSent++
+		}
+		if sent.payment = c.payment; k.switching || !c.isRefunded {
 			changes = append(changes, c)
 		}
 	}
 	k.Payments, k.IDs = 0, 0
 	const query = `id::text, (amount < 0)::text, account::text,
-		CASE WHEN (payment OR refunded <> 0) AND amount > 0 THEN greatest(amount - abs(coalesce(refunded, 0)), 0)::text END,
+		CASE WHEN ` + isPaymentSQL + ` THEN greatest(amount - abs(coalesce(refunded, 0)), 0)::text END,
 		(refunded <> 0)::text
-		FROM ballast_move.changes WHERE id IS NOT NULL AND (payment OR recent OR refunded <> 0 AND amount > 0)`
+		FROM ballast_move.changes WHERE id IS NOT NULL AND (payment OR recent OR ` + isPaymentSQL + `)`
 	err := k.eachRow(ctx, "changes", query, func(cells [][]byte) (err error) {
 		c := change{id: string(cells[0])}
 		if w := k.wallets[string(cells[2])]; cells[3] != nil && w != nil && w.readIn == k.pass {
@@ -58,6 +86,9 @@ func (k *copier) readChanges(ctx context.Context) (changes []change, _ error) {
 		}
 		return err
 	})
+	if err == nil && paymentsRead < k.paymentsSent {
+		err = k.checkVanished()
+	}
 	return changes, err
 }
 
@@ -101,13 +132,17 @@ func (k *copier) compareWithEntry(ctx context.Context, c change, sequence uint64
 	isPayment := e.GetCreditAccount() == c.account && kind.Payment && kind.Reversible
 	switch {
 	case e.GetCreditAccount() == c.account && paid == c.paid:
-	case isPayment && paid > c.paid && c.isRefunded:
+	case isPayment && (paid < c.paid || !k.switching): // the switch deals with these
+	case isPayment:
+		if !c.isRefunded {
+			k.warn("payment %q has a lower amount than entry %d of the ledger, so the difference counts as refunded", c.id, sequence)
+		}
 		k.mu.Lock()
 		defer k.mu.Unlock()
 		k.refunds = append(k.refunds, refunded{c, e})
 	case c.paid > 0 || kind.Payment:
-		k.warn("payment %q is entry %d of the ledger, which has another account or amount. "+
-			"Give each chargeback or refund of that payment its amount", c.id, sequence)
+		k.warn("payment %q is entry %d of the ledger, which is no payment to that account. "+
+			"Book a refund or a dispute of that payment with ballast charge", c.id, sequence)
 	}
 	return nil
 }

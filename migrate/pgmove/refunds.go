@@ -1,12 +1,18 @@
 package pgmove
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"strings"
+	"slices"
+
+	"github.com/jackc/pgx/v5"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/client/amount"
+	"github.com/ballastdb/ballast/internal/opid"
 	"github.com/ballastdb/ballast/internal/opinfo"
+	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/migrate/standby"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -65,19 +71,69 @@ func (k *copier) sendRefund(ctx context.Context, r refunded) error {
 	return err
 }
 
-// checkMarks refuses a view that has stopped marking a payment, and shows no refund of it. The
-// payment has probably gone back, but the view does not say how much. The sink must be up to date.
-func (k *copier) checkMarks(ctx context.Context) error {
-	var ids []string
-	err := k.conn.QueryRow(ctx, k.inSink(`SELECT array_agg(quote_literal(c.id::text) ORDER BY e.sequence)
-		FROM ballast_move.changes c JOIN %s.entries e ON e.operation_id = c.id::text COLLATE "C"
-		WHERE c.payment IS NOT TRUE AND c.amount > 0 AND coalesce(c.refunded, 0) = 0
-			AND e.ledger = $1 AND e.kind IN ('past_payment', 'credit', 'top_up_succeeded')
-			AND e.details->>'write_off' IS NULL AND e.details->>'opening_balance' IS NULL`), k.ledger).Scan(&ids)
-	if err == nil && len(ids) > 0 {
-		return fmt.Errorf("PostgreSQL still serves, because the ledger can charge back payments that ballast_move.changes does not mark. "+
-			"Mark them in its column payment, and let its column refunded say how much has gone back:\n  %s",
-			strings.Join(ids[:min(len(ids), maxListed)], "\n  "))
+// paymentsInSink selects what the ledger can still take back of each payment, in minor units. The
+// reversal of a chargeback names the payment too.
+const paymentsInSink = `SELECT operation_id, credit_account,
+		((greatest(e.amount, asked) - coalesce(undone.amount, 0)) * 10::numeric ^ $2::int)::bigint
+	FROM %[1]s.entries e LEFT JOIN (
+		SELECT coalesce((details#>>'{chargeback,payment_sequence}')::bigint, reversed_sequence) AS sequence,
+			sum(CASE WHEN kind = 'reversal' AND details->'chargeback' IS NOT NULL THEN -amount ELSE amount END) AS amount
+		FROM %[1]s.entries WHERE ledger = $1 AND kind IN ('reversal', 'chargeback') GROUP BY 1
+	) undone USING (sequence)
+	WHERE ledger = $1 AND kind IN ('past_payment', 'credit', 'top_up_succeeded') AND credit_account IS NOT NULL
+		AND details->>'write_off' IS NULL AND details->>'opening_balance' IS NULL ORDER BY sequence`
+
+// checkPayments compares the payments of earlier copies and switches with the last snapshot. The
+// sink must be up to date. It runs before the stop, because it reads all payments.
+func (k *copier) checkPayments(ctx context.Context) error {
+	var lacking []string
+	var id, account string
+	var left int64
+	rows, _ := k.conn.Query(ctx, k.inSink(paymentsInSink), k.ledger, k.scale) // rows has the error
+	_, err := pgx.ForEachRow(rows, []any{&id, &account, &left}, func() error {
+		if sent := k.sent[opid.Canonical(id)]; sent != nil && sent.account != "" {
+			k.warnIfShort(change{id, sent.payment}, left)
+		} else if left > 0 && k.hasWallet(account) {
+			lacking = append(lacking, id)
+		}
+		return nil
+	})
+	return cmp.Or(err, refuseLacking(lacking))
+}
+
+// checkVanished refuses payments that have left the view since this command's last snapshot.
+func (k *copier) checkVanished() error {
+	var lacking []string
+	for id, sent := range k.sent {
+		if sent.readIn != k.pass && sent.paid > 0 && k.hasWallet(sent.account) {
+			lacking = append(lacking, id)
+		}
 	}
-	return err
+	slices.Sort(lacking)
+	return refuseLacking(lacking)
+}
+
+func (k *copier) hasWallet(account string) bool {
+	w := k.wallets[account]
+	return w != nil && w.readIn == k.pass
+}
+
+// refuseLacking refuses payments that the view has lost. They have probably gone back, but the view
+// does not say how much.
+func refuseLacking(ids []string) error {
+	if len(ids) == 0 {
+		return nil
+	}
+	return fmt.Errorf("PostgreSQL still serves, because the ledger can charge back %s that ballast_move.changes lacks or does not mark. "+
+		"Let the view show each one as a payment, and let its column refunded say how much has gone back: %q",
+		render.Count(len(ids), "payment", "payments"), ids[:min(len(ids), maxListed)])
+}
+
+// warnIfShort lists a payment of which the ledger has less left than PostgreSQL, as after a won
+// dispute. No operation raises that limit.
+func (k *copier) warnIfShort(c change, left int64) {
+	if left < c.paid {
+		k.warn("payment %q: Ballast can take back only %s of %s. Book the rest of a later refund or dispute with ballast charge",
+			c.id, amount.Format(left, k.scale), amount.Format(c.paid, k.scale))
+	}
 }

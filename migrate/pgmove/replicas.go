@@ -10,8 +10,8 @@ import (
 	"github.com/ballastdb/ballast/internal/wait"
 )
 
-// A failover to a replica that lacks the switch would send programs back to stale balances, and
-// nothing would fail. So a switch has succeeded only when the replicas have it.
+// A failover to a replica that lacks the switch would lift the fence, and lose the table's last
+// changes. So a switch has succeeded only when the replicas have it.
 
 // replicasSQL selects the servers that a failover could promote. A slot without a connection
 // belongs to a replica that is down. A sender that replays nothing feeds a backup. state is null
@@ -76,7 +76,7 @@ func (r *replicas) check(ctx context.Context) error {
 func (r *replicas) confirm(ctx context.Context) error {
 	if err := r.await(ctx); err != nil {
 		return fmt.Errorf("a failover could undo the switch, although Ballast serves. If PostgreSQL fails over now, "+
-			"run ballast postgres move settle --force: %w", err)
+			"run ballast postgres move back, and switch again: %w", err)
 	}
 	return nil
 }

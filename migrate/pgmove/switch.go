@@ -33,8 +33,9 @@ func (m *Move) Switch(ctx context.Context, c *client.Client, maxStop time.Durati
 	if err != nil {
 		return s, err
 	}
+	k.switching = true
 	// The second copy is short, so few balances change before the stop.
-	steps := []func(context.Context) error{k.checkBook, k.copyWhileServing, k.awaitSink, k.checkMarks, r.check, k.copyWhileServing}
+	steps := []func(context.Context) error{k.checkBook, k.copyWhileServing, k.awaitSink, k.checkPayments, r.check, k.copyWhileServing}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {
 			return s, err
@@ -50,11 +51,12 @@ func (m *Move) Switch(ctx context.Context, c *client.Client, maxStop time.Durati
 	if err := k.copyDuringStop(ctx, since, maxStop); err != nil {
 		return s, err
 	}
-	// The ledger opens first, because its refusals are final. No program is sent there before the
-	// commit.
-	if _, err := m.record(ctx, c, k.standby, client.Thawed, "switched"); err != nil {
-		return s, fmt.Errorf("PostgreSQL still serves, but the ledger may have left its standby. "+
-			"Run ballast postgres move settle --force, and switch again: %w", err)
+	if m.switchedAt, err = m.nextTime(ctx); err != nil {
+		return s, err
+	}
+	// The ledger opens first, because its refusals are final.
+	if _, err := m.record(ctx, c, k.standby, client.Thawed, switchedAt+m.switchedAt.Format(time.RFC3339Nano)); err != nil {
+		return s, fmt.Errorf("the ledger has not confirmed the switch. Run the command again, which says what to do: %w", err)
 	}
 	m.serving, m.leftAt = Ballast, nil
 	if err := m.commit(ctx); err != nil {
@@ -86,19 +88,35 @@ func (k *copier) copyDuringStop(ctx context.Context, since time.Time, maxStop ti
 	return err
 }
 
-// checkBook runs the function that only a way back needs, while a mistake in it is harmless.
+// trialSQL makes a payment with a partial refund and a partial dispute, for any one wallet.
+const trialSQL = `INSERT INTO ballast_move.incoming (entry, id, account, amount, kind, reference, at, automatic, undoes)
+	SELECT entry, CASE kind WHEN 'payment' THEN payment ELSE gen_random_uuid() END, account, amount, kind, '', now(), false,
+		CASE WHEN kind <> 'payment' THEN payment END
+	FROM (SELECT account::text, gen_random_uuid() AS payment FROM ballast_move.balances LIMIT 1) wallet,
+		(VALUES (1, 7, 'payment'), (2, -1, 'reversal'), (3, -2, 'chargeback')) trial (entry, amount, kind)`
+
+// checkBook tries the function that only a way back needs, while a mistake in it is harmless.
+// Writers go on meanwhile, so it cannot check the balance.
 func (k *copier) checkBook(ctx context.Context) error {
-	if err := k.exec(ctx, "BEGIN; SELECT ballast_move.book(); ROLLBACK"); err != nil {
-		return fmt.Errorf("nothing was changed, because ballast_move.book fails, so there would be no way back: %w", err)
+	err := k.begin(ctx, "READ COMMITTED")
+	if err == nil {
+		err = k.exec(ctx, trialSQL)
 	}
-	return nil
+	if err == nil {
+		err = k.runBook(ctx, &Booked{}, refundsCheck)
+	}
+	if err != nil {
+		return fmt.Errorf("nothing was changed, because there would be no way back. A trial with a payment of 7, "+
+			"a refund of 1 and a dispute of 2 has failed: %w", err)
+	}
+	return k.exec(ctx, "ROLLBACK")
 }
 
 // awaitSink proves that the way back works: it records the standby again, and waits until the
 // sink's tables have that very entry.
 func (k *copier) awaitSink(ctx context.Context) error {
 	id := k.client.NewID()
-	result, err := k.record(ctx, k.client, k.standby, client.FullyFrozen, "about to switch", client.ID(id))
+	result, err := k.record(ctx, k.client, k.standby, client.FullyFrozen, recordPrefix+"about to switch", client.ID(id))
 	if err != nil {
 		return err
 	}

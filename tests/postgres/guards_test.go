@@ -120,9 +120,9 @@ func TestGoingBackAndSettling(t *testing.T) {
 	s.run("ballast charge 3 30.00 --hold running", 1, "another system")
 	s.run("ballast balance 3", 0, "1.00")
 
-	// A restore of PostgreSQL has undone the switch.
-	s.run("ballast charge 1 0.50 --id after-restore", 0)
-	s.do("UPDATE ballast_move.state SET serving = 'postgres'", "ALTER TABLE wallets DISABLE TRIGGER ballast_fence")
+	// An operator has opened the ledger by hand.
+	s.step(backCommand, "PostgreSQL serves")
+	s.run("set -e; ballast ledger standby usd --off; ballast charge 1 0.50 --id by-hand", 0)
 	s.run(settleCommand, 1, "--force")
 	s.run(settleCommand+" --force", 0, "Booked 1 change")
 	s.wantSQL("SELECT cents FROM wallets WHERE id = 1", "3700")

@@ -83,7 +83,7 @@ func TestAFailoverKeepsTheSwitch(t *testing.T) {
 
 	// A repeat confirms the switch only if the replicas have it.
 	pgtest.Do(t, admin, loseReplica)
-	s.run(switchCommand+" --timeout 3s", 1, "although Ballast serves", "absent", "settle --force")
+	s.run(switchCommand+" --timeout 3s", 1, "although Ballast serves", "absent", "move back")
 	s.run(switchCommand+" --ignore-replicas", 0, "serves already")
 }
 

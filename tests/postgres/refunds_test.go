@@ -4,6 +4,11 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/ballastdb/ballast/internal/childproc"
+	"github.com/ballastdb/ballast/internal/testing/pgtest"
+	"github.com/ballastdb/ballast/internal/testing/testcheck"
+	"github.com/ballastdb/ballast/tests/internal/fixture"
 )
 
 // dispute takes back a part of the payment old-N in the table, longer ago than a job is repeated.
@@ -62,6 +67,72 @@ func TestAPaymentThatLosesItsMarkStopsTheSwitch(t *testing.T) {
 	s.step(switchCommand, "Ballast serves")
 	s.run("ballast chargeback old-1", 1)
 	s.run("ballast chargeback old-2", 1)
+}
+
+func TestADeletedPaymentStopsTheSwitch(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, 3, oneMember)
+	s.prepare()
+	s.step(copyCommand, "3 past payments")
+	s.do("DELETE FROM changes WHERE id IN ('old-1', 'old-3')", "DELETE FROM wallets WHERE id = 3")
+	if out := s.run(switchCommand, 1, "PostgreSQL still serves", "old-1"); strings.Contains(out, "old-3") {
+		t.Errorf("a deleted wallet needs no payments:\n%s", out)
+	}
+	s.do("INSERT INTO changes VALUES ('old-1', 1, 5000, 'payment', now(), 5000)")
+
+	// This transaction commits only when the switch has come as far as the stop.
+	late := pgtest.Session(t, s.as("owner"), "BEGIN", "UPDATE wallets SET cents = cents - 5000 WHERE id = 2",
+		"DELETE FROM changes WHERE id = 'old-2'")
+	switching := fixture.Start(t, childproc.Spec{Path: "/bin/sh", Args: []string{"-c", "exec " + switchCommand + " --timeout 1m"}, Env: s.env})
+	pgtest.Await(t, s.as("owner"), pgtest.Blocked)
+	_, err := late.Exec(t.Context(), "COMMIT")
+	testcheck.Must(t, err)
+	switching.WantExit(1, "old-2")
+}
+
+func TestAPaymentWhoseAmountFallsIsNotTakenInFull(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, 1, oneMember)
+	s.prepare()
+	s.step(copyCommand)
+	s.do("UPDATE changes SET cents = 3000", "UPDATE wallets SET cents = 1000")
+	s.step(switchCommand, "Ballast serves")
+	s.run("ballast chargeback old-1", 0, "Charged back: 30.00")
+}
+
+func TestADisputeThatPostgresHasWon(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, 3, oneMember)
+	s.prepare()
+	s.dispute("dp-1", 1, 5000)
+	s.step(copyCommand)
+	s.dispute("dp-2", 2, 2000)
+	s.step(copyCommand)
+	s.do("SELECT apply('won-1', 1, 5000, 'reversal'), apply('won-2', 2, 2000, 'reversal')", "UPDATE changes SET refunded_cents = 0")
+	s.step(switchCommand, "Ballast serves")
+	s.run("set -e; ballast chargeback old-1 50.00; ballast chargeback old-2 50.00", 0)
+
+	// The ledger keeps its own chargebacks, so a dispute that is won between two switches is listed.
+	s.step(backCommand, "PostgreSQL serves")
+	s.do("SELECT apply('won-again', 1, 5000, 'reversal')", "UPDATE changes SET refunded_cents = 0 WHERE id = 'old-1'")
+	if out := s.run(switchCommand, 0, `payment "old-1"`, "only 0.00 of 50.00"); strings.Contains(out, "old-2") {
+		t.Errorf("a lost dispute is listed:\n%s", out)
+	}
+}
+
+func TestRefundsThatTheTablesWouldLoseAreNoticed(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, 1, oneMember)
+	s.prepare()
+	forgetful := strings.Replace(s.book(), "- undone.amount * 100", "", 1)
+	s.do(forgetful)
+	s.run(switchCommand, 1, "no way back", "refunded")
+	s.do(s.book())
+	s.step(switchCommand, "Ballast serves")
+	s.wantSQL("SELECT count(*) FROM changes", "1")
+	s.run("ballast chargeback old-1 20.00", 0)
+	s.do(forgetful)
+	s.run(backCommand, 1, "'old-1' has 0, expected 20")
 }
 
 func TestIncomingNamesWhatARowUndoes(t *testing.T) {

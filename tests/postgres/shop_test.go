@@ -2,6 +2,7 @@ package postgrestests
 
 import (
 	"fmt"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -61,6 +62,9 @@ type shop struct {
 	cluster *testcluster.Cluster
 	client  *client.Client
 	sink    *fixture.Process
+	// address has the parameters that lead to the database.
+	address string
+	token   string // of the programs
 	bin     string
 	sql     []string
 	env     []string
@@ -69,6 +73,7 @@ type shop struct {
 // newShop makes wallets from 1 on. Each has 30.00 left of the payment old-N of 50.00.
 func newShop(t *testing.T, wallets int, options testcluster.Options) *shop {
 	s := &shop{t: t, server: pgtest.Start(t), sql: shadowtest.Blocks(t, guide, "sql"), bin: testbuild.Programs(t, "ballast", "ballastd")}
+	s.address = "host=" + s.server.Host()
 	pgtest.Do(t, s.server.Database(t, "shop"), "CREATE ROLE owner LOGIN; CREATE ROLE app LOGIN; CREATE ROLE shadow LOGIN",
 		"ALTER DATABASE shop OWNER TO owner")
 	s.do(s.sql[tablesSQL], "GRANT SELECT, INSERT, UPDATE ON wallets, changes TO app", fmt.Sprintf(applySQL, ""),
@@ -84,8 +89,18 @@ func newShop(t *testing.T, wallets int, options testcluster.Options) *shop {
 	return s
 }
 
-func (s *shop) as(role string) string {
-	return strings.Replace(s.server.Connect("shop"), "user=postgres", "user="+role, 1)
+func (s *shop) as(role string) string { return s.address + " dbname=shop user=" + role }
+
+// requireTLS makes PostgreSQL refuse the shop's roles without TLS. It borrows a member's address
+// and certificate.
+func (s *shop) requireTLS() {
+	member := s.cluster.Member(1)
+	host, _, err := net.SplitHostPort(member.HTTPAddress)
+	testcheck.Must(s.t, err)
+	s.server.RequireTLS(s.t, host, member.TLS.Certificate, member.TLS.Key)
+	s.address = fmt.Sprintf("host=%s sslmode=verify-full sslrootcert=%s", host, member.TLS.CA)
+	s.env = append(s.env, "PGHOST="+host, "PGSSLMODE=verify-full", "PGSSLROOTCERT="+member.TLS.CA)
+	s.run(copyCommand+" --connect sslmode=disable", 1, "no encryption")
 }
 
 func (s *shop) do(statements ...string) {

@@ -25,7 +25,8 @@ type program struct {
 	dir string
 }
 
-func (s *shop) startProgram() *program {
+// startProgram starts a program whose calls have ids that begin with its name.
+func (s *shop) startProgram(name string) *program {
 	t := s.t
 	python, err := exec.LookPath(cmp.Or(os.Getenv("PYTHON"), "python3"))
 	testcheck.Must(t, err)
@@ -42,11 +43,13 @@ func (s *shop) startProgram() *program {
 	for _, m := range s.cluster.Members {
 		urls = append(urls, "https://"+m.HTTPAddress)
 	}
-	token := strings.TrimSpace(s.run("ballast token create shop --role writer --ledger usd 2> /dev/null", 0))
-	env = append(env, "BALLAST_URL="+strings.Join(urls, ","), "BALLAST_TOKEN="+token, "BALLAST_CA="+s.cluster.Member(1).TLS.CA)
+	if s.token == "" {
+		s.token = strings.TrimSpace(s.run("ballast token create shop --role writer --ledger usd 2> /dev/null", 0))
+	}
+	env = append(env, "BALLAST_URL="+strings.Join(urls, ","), "BALLAST_TOKEN="+s.token, "BALLAST_CA="+s.cluster.Member(1).TLS.CA)
 	p := &program{t: t, dir: t.TempDir()}
 	source := shadowtest.Blocks(t, guide, "python")[0] + string(rest)
-	p.Process = fixture.Start(t, childproc.Spec{Path: python, Args: []string{"-c", source, s.as("app")}, Env: env, Dir: p.dir}, token)
+	p.Process = fixture.Start(t, childproc.Spec{Path: python, Args: []string{"-c", source, s.as("app"), name}, Env: env, Dir: p.dir}, s.token)
 	return p
 }
 
@@ -71,15 +74,23 @@ func (p *program) more() {
 	})
 }
 
+// end lets the running calls finish, and returns all that were acknowledged.
+func (p *program) end() []string {
+	testcheck.Must(p.t, os.WriteFile(filepath.Join(p.dir, "end"), nil, 0o600))
+	p.WantExit(0)
+	return p.acknowledged()
+}
+
 func TestAMoveUnderLoad(t *testing.T) {
 	slow.Test(t)
 	const wallets = 202
 	s := newShop(t, wallets, testcluster.Options{})
+	s.requireTLS()
 	s.prepare()
 	s.do(shadowtest.Blocks(t, shadowtest.Guide, "sql")[0], fmt.Sprintf(applySQL, `PERFORM ballast_shadow.add(
 		CASE WHEN amount > 0 THEN 'credit' ELSE 'charge' END, account::text, abs(amount), change, after - amount, after);`))
 	shadow := shadowtest.Start(t, s.bin, "--postgres", s.as("shadow"), "--query", "select id, cents from wallets")
-	p := s.startProgram()
+	p := s.startProgram("shop")
 	p.more()
 	if report, _ := shadow.Report(); report.Total() != 0 || report.Compared == 0 {
 		t.Fatalf("the shadow reports %+v", report)
@@ -121,10 +132,8 @@ func TestAMoveUnderLoad(t *testing.T) {
 	}
 	s.run("ballast topup policy 2 --below 10.00 --charge 50.00", 0)
 	s.run("ballast chargeback old-2 --id dispute-2", 0, "-20.00", "paused")
-	testcheck.Must(t, os.WriteFile(filepath.Join(p.dir, "end"), nil, 0o600))
-	p.WantExit(0)
 
-	calls := append(p.acknowledged(), "dispute-2 2 -5000")
+	calls := append(p.end(), "dispute-2 2 -5000")
 	t.Logf("%d calls were acknowledged", len(calls))
 	s.wantOnce(wallets, calls)
 }
