@@ -55,8 +55,8 @@ type copier struct {
 	// paymentsSent counts the payments among those ids.
 	paymentsSent int
 	pass         int
-	// switching is false for a copy ahead of time. That leaves refunds and disputes out, because the
-	// ledger cannot undo one if PostgreSQL wins the dispute.
+	// switching is false for a copy ahead of time. That leaves refunds and disputes out, because
+	// the ledger cannot undo one if PostgreSQL wins the dispute.
 	switching bool
 
 	mu       sync.Mutex

@@ -110,7 +110,8 @@ func (m *Move) excludeOthers(ctx context.Context) error {
 
 func (m *Move) readState(ctx context.Context) error {
 	var entry, link *int64
-	rows, _ := m.conn.Query(ctx, "SELECT ledger, sink, serving, entry, link, switched_at, left_at FROM ballast_move.state") // rows has the error
+	const query = "SELECT ledger, sink, serving, entry, link, switched_at, left_at FROM ballast_move.state"
+	rows, _ := m.conn.Query(ctx, query) // rows has the error
 	_, err := pgx.CollectExactlyOneRow(rows, func(row pgx.CollectableRow) (any, error) {
 		return nil, row.Scan(&m.ledger, &m.sink, &m.serving, &entry, &link, &m.switchedAt, &m.leftAt)
 	})

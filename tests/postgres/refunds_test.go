@@ -112,7 +112,7 @@ func TestADisputeThatPostgresHasWon(t *testing.T) {
 	s.step(switchCommand, "Ballast serves")
 	s.run("set -e; ballast chargeback old-1 50.00; ballast chargeback old-2 50.00", 0)
 
-	// The ledger keeps its own chargebacks, so a dispute that is won between two switches is listed.
+	// The ledger keeps its own chargebacks, so a dispute won between two switches is listed.
 	s.step(backCommand, "PostgreSQL serves")
 	s.do("SELECT apply('won-again', 1, 5000, 'reversal')", "UPDATE changes SET refunded_cents = 0 WHERE id = 'old-1'")
 	if out := s.run(switchCommand, 0, `payment "old-1"`, "only 0.00 of 50.00"); strings.Contains(out, "old-2") {
