@@ -90,7 +90,9 @@ func (s *supervisor) run(ctx context.Context) {
 		default:
 			s.logFailure(err, pause)
 			s.setProblem(ctx, workerkind.EndedProblem(err.Error()))
-			_ = wait.For(ctx, pause) // the loop notices the end of ctx
+			pausing, done := context.WithTimeout(ctx, pause)
+			s.awaitMarker(pausing, true)
+			done()
 			pause = min(2*pause, maxPause)
 		}
 	}

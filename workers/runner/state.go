@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -66,6 +67,9 @@ func (s State) Stop(ctx context.Context, section string) (wasRunning bool, err e
 	for {
 		if running, err := s.running(section); !running {
 			return wasRunning, err
+		}
+		if stopped, err := s.Stopped(section); !stopped {
+			return true, cmp.Or(err, fmt.Errorf("%s was started again before it had stopped", section))
 		}
 		if err := wait.For(ctx, pollInterval); err != nil {
 			return true, fmt.Errorf("%s is marked as stopped, but still runs: %w", section, err)

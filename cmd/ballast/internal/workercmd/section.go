@@ -54,7 +54,7 @@ func (commands Commands) RunWorkers(ctx context.Context, a *cli.App, caller map[
 		}
 		sections = append(sections, runner.Section{
 			Name: job.Name, Work: s.work, Report: s.report, Logger: s.logger,
-			EndsLast: job.Kind.Name == workerkind.Archiver, // so that it sees what the others settle
+			EndsLast: job.Kind.Name == workerkind.Archiver, // the others may need seconds, and callers keep writing
 		})
 	}
 	runner.Run(ctx, runner.State(state), sections)
