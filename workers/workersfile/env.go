@@ -1,8 +1,10 @@
 package workersfile
 
 import (
+	"errors"
 	"fmt"
 	"maps"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -31,11 +33,20 @@ var credentialFiles = map[string]string{"ca.crt": "BALLAST_CA", "worker.crt": "B
 // CheckEnv returns an error if a plan cannot give a section one of its variables.
 func (all Sections) CheckEnv() error {
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		if err := all[name].checkEnv(name, nil); err != nil {
+		if err := all[name].checkPlannedEnv(name); err != nil {
 			return fmt.Errorf("[%s]: %w", name, err)
 		}
 	}
 	return nil
+}
+
+func (w Section) checkPlannedEnv(section string) error {
+	name := w.Env["SSL_CERT_FILE"]
+	if _, copied := w.Files[filepath.Clean(name)]; name != "" && !copied && !w.hostsHave(name) {
+		return errors.New("env: the file that SSL_CERT_FILE names would not be copied to the hosts: add the file to the files list, " +
+			"and set the variable to the file's name without a folder")
+	}
+	return w.checkEnv(section, nil)
 }
 
 // checkEnv checks the variables of a section. Of those for ballast itself, it accepts only allowed.

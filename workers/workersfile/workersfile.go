@@ -194,7 +194,7 @@ func (w Section) checkWords() error {
 
 // check checks a section of a plan.
 func (w Section) check(k workerkind.Kind) error {
-	if err := cmp.Or(w.checkWords(), w.checkEnv(k.Service, nil)); err != nil {
+	if err := cmp.Or(w.checkWords(), w.checkPlannedEnv(k.Service)); err != nil {
 		return err
 	}
 	for i, host := range w.Hosts {
@@ -289,15 +289,18 @@ var fileFlags = []string{
 func (w Section) checkFiles() error {
 	for _, flag := range fileFlags {
 		name := w.Flag(flag)
-		if name == "" || filepath.IsAbs(name) || credentialFiles[filepath.Clean(name)] != "" || name == secretFile {
-			continue
-		}
-		if !slices.ContainsFunc(w.Paths, func(path string) bool { return filepath.Base(path) == filepath.Clean(name) }) {
+		if isSecret := flag == "secret-file" && name == secretFile; name != "" && !isSecret && !w.hostsHave(name) {
 			return fmt.Errorf("the file that --%s names would not be copied to the hosts: add the file to the files list, "+
 				"and set the flag to the file's name without a folder", flag)
 		}
 	}
 	return nil
+}
+
+// hostsHave reports whether a file name can mean something on a plan's host.
+func (w Section) hostsHave(name string) bool {
+	isListed := func(path string) bool { return filepath.Base(path) == filepath.Clean(name) }
+	return filepath.IsAbs(name) || credentialFiles[filepath.Clean(name)] != "" || slices.ContainsFunc(w.Paths, isListed)
 }
 
 // readFiles reads the worker's files. Relative paths start at dir.

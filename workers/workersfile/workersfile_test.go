@@ -33,6 +33,8 @@ func TestMistakesInTheWorkersAreRefused(t *testing.T) {
 		`topup.target = "http://shop.example"`: "--allow-http",
 		`topup = {target = "https://a", flags = "--authorization-file hush"}`: "to the files list",
 
+		`archive = {target = "/a", env.SSL_CERT_FILE = "a"}`:   "to the files list",
+		`archive = {target = "/a", elsewhere = true}`:          "a plan takes only",
 		`archive.target = "backups"`:                           "absolute path",
 		`archive.target = "s3://backups"`:                      "AWS_ACCESS_KEY_ID",
 		`archive = {target = "/a", flags = "--encrypt-to k"}`:  "--identity",
