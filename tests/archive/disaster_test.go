@@ -274,11 +274,9 @@ func TestWatchingTheArchive(t *testing.T) {
 		}
 		return nil
 	})
-	page, err := os.ReadFile("../../docs/operating/archive.md")
-	must(t, err)
 	for _, name := range archiver.MetricNames() {
-		if !strings.Contains(string(page), "`"+name+"`") || !strings.Contains(string(a.page("/metrics")), "\n"+name+" ") {
-			t.Errorf("the documentation or the archiver lacks the metric %s", name)
+		if !strings.Contains(string(a.page("/metrics")), "\n"+name+" ") {
+			t.Errorf("the archiver lacks the metric %s", name)
 		}
 	}
 

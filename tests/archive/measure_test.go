@@ -20,11 +20,11 @@ import (
 )
 
 var (
-	measure = flag.Int("measure", 0, "measure for docs/operating/archive.md, with restores of so many entries and of a tenth")
+	measure = flag.Int("measure", 0, "measure for docs/performance.md, with restores of so many entries and of a tenth")
 	round   = flag.Duration("round", 2*archiver.DefaultInterval, "length of one round of the measurement")
 )
 
-// TestMeasure prints the figures of docs/operating/archive.md. All members, the callers, the
+// TestMeasure prints the figures of docs/performance.md. All members, the callers, the
 // archiver and SeaweedFS share the machine.
 func TestMeasure(t *testing.T) {
 	if *measure == 0 {

@@ -111,7 +111,7 @@ func (m *monitor) Status() Status {
 	return s
 }
 
-// metrics are listed in docs/operating/archive.md.
+// metrics are listed in docs/reference/metrics.md.
 var metrics = []workers.Metric[Status]{
 	{
 		Name: "lag_seconds", Help: "Seconds since all that the cluster had could be restored from the archive.",

@@ -69,7 +69,7 @@ CREATE TABLE ballast.top_ups (
 );
 CREATE INDEX top_ups_account ON ballast.top_ups (account, created_sequence);
 
--- The journal. Kinds are those of docs/internals/entry.md.
+-- The journal. Kinds are those of fsm/format/README.md.
 CREATE TABLE ballast.entries (
     sequence          bigint      PRIMARY KEY,
     log_time          timestamptz NOT NULL,
