@@ -18,7 +18,6 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/childproc"
-	"github.com/ballastdb/ballast/internal/panics"
 	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	"github.com/ballastdb/ballast/tests/internal/fixture"
@@ -60,10 +59,10 @@ type runbook struct {
 }
 
 func (b *bank) readRunbook() *runbook {
-	page, err := os.ReadFile("../../" + panics.Runbook)
+	page, err := os.ReadFile("../../docs/runbooks/fatal-entry.md")
 	must(b.t, err)
 	r := &runbook{bank: b}
-	for _, match := range regexp.MustCompile(`(?m)^ +(?:runuser -u ballast -- )?(ballastd? .*)$`).FindAllStringSubmatch(string(page), -1) {
+	for _, match := range regexp.MustCompile(`(?m)^ +(ballast .*)$`).FindAllStringSubmatch(string(page), -1) {
 		r.commands = append(r.commands, match[1])
 	}
 	return r
@@ -156,22 +155,18 @@ func TestTheRunbookRestoresEveryBalanceAndChargesNoCardTwice(t *testing.T) {
 	for _, m := range b.cluster.Members {
 		must(t, os.Rename(m.DataDir(), m.DataDir()+".old"))
 	}
-	const config = "/etc/ballast/ballastd.toml"
-	r.next("ballast cluster restore") // it needs SSH
+	r.next("ballast cluster restore") // it needs SSH, so the test restores by hand
 	first := b.cluster.Member(1)
-	report := r.do(r.next("ballastd restore"), "s3://backups/bank", archive, config, configOf(first))
+	report := b.run(0, []string{"ballastd", "restore", archive, "--config", configOf(first)})
 	must(t, first.Start())
 	epoch, id := r.printed(report, `recovery epoch is (\d+)`), r.printed(report, `of cluster (\S+),`)
-	initialize, add := r.next("ballastd init"), r.next("ballast members add")
 	for _, m := range b.cluster.Members[1:] {
-		r.do(initialize, config, configOf(m), "UUID", id, "node-2", m.Name, "EPOCH", epoch)
+		b.run(0, []string{"ballastd", "init", "--config", configOf(m), "--cluster-id", id, "--name", m.Name, "--recovery-epoch", epoch})
 		must(t, m.Start())
-		r.do(add, "10.77.0.2:7421", m.OperatorAddress)
+		b.run(0, []string{"ballast", "members", "add", m.OperatorAddress})
 	}
-	old := crashed.DataDir() + ".old"
-	r.do(r.next("ballast dropped list"), "data.old", old)
-	applied := r.do(r.next("ballast dropped apply"), "data.old", old, "https://shop.example/pay", shop.URL, "plan/secrets/topup", signing)
-	r.do(r.next("ballast token confirm"), "shop", r.printed(applied, `ballast token confirm (\w+)`))
+	finish := r.next("ballast cluster finish-restore") + " --yes --confirm-tokens" // the operator's answers
+	r.do(finish, "data.old", crashed.DataDir()+".old", "https://shop.example/pay", shop.URL, "plan/secrets/topup", signing)
 	if len(r.commands) > 0 {
 		t.Errorf("the runbook has more commands: %q", r.commands)
 	}

@@ -3,6 +3,8 @@ package docs
 import (
 	"fmt"
 	"os"
+	"os/exec"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,6 +13,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/ballastdb/ballast/internal/conditions"
+	"github.com/ballastdb/ballast/internal/testing/testbuild"
 	"github.com/ballastdb/ballast/server/metrics"
 	"github.com/ballastdb/ballast/workers/archiver"
 )
@@ -199,4 +202,33 @@ func checkExpression(expr string) error {
 		return fmt.Errorf("%s: brackets that do not fit, no metric, or nothing is compared", expr)
 	}
 	return nil
+}
+
+// TestTheManualLoadsTheAlerts follows the index of the runbooks up to a configuration that
+// Prometheus accepts, and that has every job that a rule reads.
+func TestTheManualLoadsTheAlerts(t *testing.T) {
+	if _, err := exec.LookPath("promtool"); err != nil {
+		t.Skip("promtool is not installed (package prometheus)")
+	}
+	_, steps, _ := strings.Cut(index(t), "\n## Alerts\n")
+	configuration := regexp.MustCompile("(?s)```yaml\n(.*?) *```").FindStringSubmatch(steps)
+	issue := block.FindStringSubmatch(steps)
+	if configuration == nil || issue == nil {
+		t.Fatal("the page lacks the command or the configuration")
+	}
+	rules := text(t, "deploy/alerts/ballast.yaml")
+	for _, job := range regexp.MustCompile(`job="([^"]+)"`).FindAllStringSubmatch(rules, -1) {
+		if !regexp.MustCompile(`job_name: ` + job[1] + `\s`).MatchString(configuration[1]) {
+			t.Fatalf("the page configures no job %s", job[1])
+		}
+	}
+	dir := t.TempDir()
+	for name, content := range map[string]string{"prometheus.yml": configuration[1], "ballast.yaml": rules} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	script := "ballast cluster plan --name node --hosts 127.0.0.11,127.0.0.12,127.0.0.13 --out plan\n" + issue[1] +
+		"mv prometheus ballast; mv ballast.yaml ballast; test -s ballast/ca.crt; promtool check config prometheus.yml"
+	run(t, dir, []string{"PATH=" + testbuild.Programs(t, "ballast", "ballastd") + ":" + os.Getenv("PATH")}, "bash", "-ec", script)
 }

@@ -78,7 +78,7 @@ func TestAlertsAndRunbooksNameEachOther(t *testing.T) {
 	for _, a := range alerts(t) {
 		name, anchor, _ := strings.Cut(strings.TrimPrefix(a.Annotations["runbook"], "docs/runbooks/"), "#")
 		page := pages[name]
-		if !slices.Contains(anchors(page), anchor) {
+		if !slices.Contains(anchorsOf(page), anchor) {
 			t.Errorf("%s: %s has no heading #%s", a.Alert, name, anchor)
 		}
 		if !strings.Contains(page, "`"+a.Alert+"`") {
@@ -93,18 +93,6 @@ func TestAlertsAndRunbooksNameEachOther(t *testing.T) {
 			}
 		}
 	}
-}
-
-// anchors are the headings of a page as they are linked to.
-func anchors(page string) (list []string) {
-	for _, m := range regexp.MustCompile(`(?m)^#+ (.*)$`).FindAllStringSubmatch(page, -1) {
-		text := regexp.MustCompile(`[^a-z0-9 -]`).ReplaceAllString(strings.ToLower(m[1]), "")
-		list = append(list, strings.ReplaceAll(text, " ", "-"))
-	}
-	for _, m := range regexp.MustCompile(`<a id="(\w+)"></a>`).FindAllStringSubmatch(page, -1) {
-		list = append(list, m[1])
-	}
-	return list
 }
 
 var (
