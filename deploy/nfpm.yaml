@@ -32,10 +32,8 @@ contents:
   - {src: "bin/ballast", dst: /usr/bin/ballast, file_info: {mode: 0755}}
   - {src: deploy/ballastd.service, dst: /lib/systemd/system/ballastd.service, file_info: {mode: 0644}, packager: deb}
   - {src: deploy/ballastd.service, dst: /usr/lib/systemd/system/ballastd.service, file_info: {mode: 0644}, packager: rpm}
-  - {src: "deploy/ballast-*.service", dst: /lib/systemd/system/, file_info: {mode: 0644}, packager: deb}
-  - {src: "deploy/ballast-*.service", dst: /usr/lib/systemd/system/, file_info: {mode: 0644}, packager: rpm}
-  - {src: deploy/ballast-archive-verify.timer, dst: /lib/systemd/system/ballast-archive-verify.timer, file_info: {mode: 0644}, packager: deb}
-  - {src: deploy/ballast-archive-verify.timer, dst: /usr/lib/systemd/system/ballast-archive-verify.timer, file_info: {mode: 0644}, packager: rpm}
+  - {src: deploy/ballast-workers.service, dst: /lib/systemd/system/ballast-workers.service, file_info: {mode: 0644}, packager: deb}
+  - {src: deploy/ballast-workers.service, dst: /usr/lib/systemd/system/ballast-workers.service, file_info: {mode: 0644}, packager: rpm}
   - {src: deploy/ballast.sysusers, dst: /usr/lib/sysusers.d/ballast.conf, file_info: {mode: 0644}}
   - {src: deploy/ballast.tmpfiles, dst: /usr/lib/tmpfiles.d/ballast.conf, file_info: {mode: 0644}}
   - {src: deploy/ballastd.toml, dst: /etc/ballast/ballastd.toml, type: config|noreplace, file_info: {mode: 0644}}
@@ -54,6 +52,7 @@ contents:
   - {src: "CHANGELOG.md.gz", dst: /usr/share/doc/ballast/CHANGELOG.md.gz, file_info: {mode: 0644}}
   - {src: deploy/lintian-overrides, dst: /usr/share/lintian/overrides/ballast, file_info: {mode: 0644}, packager: deb}
 scripts:
+  preinstall: deploy/scripts/preinstall.sh
   postinstall: deploy/scripts/postinstall.sh
   preremove: deploy/scripts/preremove.sh
   postremove: deploy/scripts/postremove.sh

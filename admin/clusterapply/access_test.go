@@ -83,9 +83,9 @@ func TestAWithdrawal(t *testing.T) {
 		story{name: "of a dead member", given: and(sharing(withdrawing("member/n-2")), dead(2)), events: withoutSecond, fails: "no route"},
 		story{
 			name: "of a worker follows its new certificate", workers: topUps("https://a.example"),
-			given:  and(sharing(withdrawing("writer/topup")), dead(2)),
-			events: "3 gets workers/topup/worker.crt workers/topup/worker.key; " + withoutSecond, fails: "no route",
-			says: "ballast-topup on n-2 cannot get a new certificate, because its host is out of reach",
+			given:  and(sharing(withdrawing("worker/n-3")), dead(2)),
+			events: "3 gets workers/worker.crt workers/worker.key; " + withoutSecond, fails: "no route",
+			then: func(t *testing.T, w *world) { wantText(t, w.host(3).workerName("workers"), "worker/n-3-2") },
 		},
 	)
 }
@@ -126,9 +126,6 @@ func trustBoth(w *world) { trust(w, w.read("operator/ca.crt")+nextAuthority(w)) 
 
 func TestWhileAHostIsDown(t *testing.T) {
 	const renewed = "1 gets member.crt member.key"
-	later := func(months int) func(*world) {
-		return func(*world) { time.Sleep(time.Duration(months) * 31 * 24 * time.Hour) }
-	}
 	web := func(content string) func(*world) {
 		return func(w *world) {
 			w.write("files/http.crt", content)
@@ -157,7 +154,7 @@ func TestWhileAHostIsDown(t *testing.T) {
 		story{name: "a renewed certificate is delivered", given: and(dead(2), reissue), events: renewed, fails: "no route"},
 		story{
 			name: "a worker's renewed certificate too", workers: topUps("https://a.example"), given: and(dead(2), later(9)), fails: "no route",
-			events: "3 gets workers/topup/worker.crt workers/topup/worker.key; " + renewed + "; 3 gets member.crt member.key",
+			events: "3 gets workers/worker.crt workers/worker.key; " + renewed + "; 3 gets member.crt member.key",
 		},
 		story{
 			name: "expired certificates pass a failed check too", given: and(dead(2), later(13), sharing("log_levle = 'warn'")),
@@ -177,8 +174,8 @@ func TestWhileAHostIsDown(t *testing.T) {
 		story{name: "and no certificate of the next one is delivered", given: and(trustBoth, applied, dead(2), reissue), fails: "no route"},
 		story{
 			name: "nor one that the members do not trust", workers: topUps("https://a.example"), fails: "no route",
-			given: and(dead(2), trustBoth, sharing(withdrawing("writer/topup"))), events: "1 gets ballastd.toml; 3 gets ballastd.toml",
-			says: "ballast-topup on n-3 cannot get a new certificate, because the members do not trust its authority yet",
+			given: and(dead(2), trustBoth, sharing(withdrawing("worker/n-3"))), events: "1 gets ballastd.toml; 3 gets ballastd.toml",
+			says: "n-3/workers/worker.crt cannot be installed, because the members do not trust its authority yet",
 		},
 		story{name: "the membership stays", given: and(dead(2), planning(1, 2, 3, 4)), fails: "no route"},
 		story{

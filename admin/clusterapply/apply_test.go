@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -18,6 +16,7 @@ import (
 	"github.com/ballastdb/ballast/admin/hostinstall"
 	"github.com/ballastdb/ballast/internal/feature"
 	"github.com/ballastdb/ballast/internal/version"
+	"github.com/ballastdb/ballast/internal/workerkind"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -25,8 +24,10 @@ import (
 type story struct {
 	name string
 	// hosts is 3 unless it is set. blank means that there was no earlier run.
-	hosts   int
-	blank   bool
+	hosts int
+	blank bool
+	// old means that 0.14.0 has made the plan, and that the cluster is not raised yet.
+	old     bool
 	workers clusterplan.Workers
 	given   func(w *world)
 	// restore has the source, if the run is a restore.
@@ -50,6 +51,9 @@ func tell(t *testing.T, stories ...story) {
 
 func (s story) tell(t *testing.T) {
 	w := newWorld(t, cmp.Or(s.hosts, 3))
+	if s.old {
+		w.makeOld()
+	}
 	w.replan(s.workers)
 	if !s.blank {
 		w.mustApply()
@@ -167,9 +171,9 @@ func TestTheOrderOfRestarts(t *testing.T) {
 		for i := range 3 {
 			w.host(i+1).facts.NewPackage, w.host(i+1).facts.OldPrograms = "1.0.0", []string{"ballastd"}
 		}
-		w.host(2).facts.OldPrograms = []string{"ballastd", "ballast-topup"}
+		w.host(2).facts.OldPrograms = []string{"ballastd", "ballast-workers"}
 	}
-	const upgrade = "2 package; 2 start; 3 package; 3 start; 1 package; n-2 leads; 1 start; 2 restart ballast-topup"
+	const upgrade = "2 package; 2 start; 3 package; 3 start; 1 package; n-2 leads; 1 start; 2 restart ballast-workers"
 	tell(t,
 		story{name: "nothing to do"},
 		story{name: "a reload", given: sharing("log_level = 'warn'"), events: "2 reload; 3 reload; 1 reload"},
@@ -195,7 +199,7 @@ func TestTheOrderOfRestarts(t *testing.T) {
 		},
 		story{
 			name: "the list has the leader last while a dead host is replaced", given: and(dead(2), planning(1, 4, 3), removing("n-2")),
-			events: "4 start; n-4 joins n-2; 3 start; n-3 leads; 1 start", says: "n-3: restart ballastd (peers)\nn-1:",
+			events: "4 start; n-4 joins n-2; 3 start; n-3 leads; 1 start" + withdrawsSecond, says: "n-3: restart ballastd (peers)\nn-1:",
 		},
 		story{
 			name: "a silent member comes first", given: and(sharing(needsRestart), func(w *world) { w.host(3).silent = true }),
@@ -234,6 +238,14 @@ func TestTheOrderOfRestarts(t *testing.T) {
 }
 
 func TestNoStepMakesThingsWorse(t *testing.T) {
+	// newTarget also ends the section on one host.
+	newTarget := func(host int, reason string) func(*world) {
+		return func(w *world) {
+			w.replan(topUps("https://b.example"))
+			ended := &ballastv1.WorkerProcess{Host: addressOf(host), Problem: workerkind.EndedProblem(reason)}
+			w.reports = []*ballastv1.Worker{{Kind: workerkind.TopUp, Processes: []*ballastv1.WorkerProcess{ended}}}
+		}
+	}
 	tell(t,
 		story{
 			name: "a member that does not come back", given: sharing("log_format = 'broken'"),
@@ -272,9 +284,9 @@ func TestNoStepMakesThingsWorse(t *testing.T) {
 		story{
 			name: "a worker that does not stay up", workers: topUps("https://a.example"), fails: "topup runs nowhere",
 			given: func(w *world) {
-				w.workersFail, w.host(2).loaded = errors.New("topup runs nowhere"), map[string]string{}
+				w.workersFail, w.host(2).loaded = errors.New("topup runs nowhere"), ""
 			},
-			events: "2 reload, start ballast-topup",
+			events: "2 reload, start ballast-workers",
 		},
 		story{
 			name: "no spare", fails: "writes would stop without n-2, because n-3 is low on disk space",
@@ -306,7 +318,19 @@ func TestNoStepMakesThingsWorse(t *testing.T) {
 		story{
 			name: "settings that stop a worker", workers: topUps("https://a.example"),
 			given:  and(func(w *world) { w.replan(topUps("https://b.example")) }, failing(2, "CheckSteady")),
-			events: "2 reload, restart ballast-topup", fails: "n-3 keeps its old settings",
+			events: "2 reload, restart ballast-workers", fails: "n-3 keeps its old settings",
+		},
+		story{
+			name: "settings that end a section", workers: topUps("https://a.example"), given: newTarget(2, "no such file"),
+			events: "2 reload, restart ballast-workers", fails: "n-3 keeps its old settings, because the new settings fail on n-2",
+		},
+		story{
+			name: "but not if the old settings end it", workers: topUps("https://a.example"), given: newTarget(3, "no such file"),
+			events: "2 reload, restart ballast-workers; 3 reload, restart ballast-workers",
+		},
+		story{
+			name: "nor if it waits for the other host's change", workers: topUps("https://a.example"), given: newTarget(2, workerkind.OtherRoute),
+			events: "2 reload, restart ballast-workers; 3 reload, restart ballast-workers",
 		},
 		story{name: "a host that cannot record the revision", given: and(sharing(needsRestart), failing(3, "Stamp")), fails: "Stamp has failed"},
 		story{name: "an unfinished restore", given: func(w *world) { w.host(1).facts.Restored = "x" }, fails: "a restore was interrupted"},
@@ -423,25 +447,13 @@ func TestTwoRunsAreKeptApart(t *testing.T) {
 	wantText(t, err, "another run is working with")
 }
 
-func TestANewSecretIsNamed(t *testing.T) {
-	tell(t, story{
-		name: "after its file was lost", workers: topUps("https://a.example"),
-		given:  func(w *world) { must(w.t, os.Remove(filepath.Join(w.dir, "secrets/topup"))) },
-		events: "2 reload, restart ballast-topup; 3 reload, restart ballast-topup", says: "n-2: restart ballast-topup (NEW SIGNING SECRET)",
-		then: func(t *testing.T, w *world) { wantText(t, &w.said, "secrets/topup has a new signing secret") },
-	})
-}
-
-func TestADeletedFileIsNamed(t *testing.T) {
-	tell(t, story{
-		name: "in its worker's step", workers: topUps("https://a.example"),
-		given: func(w *world) {
-			w.replan(topUps("https://b.example"))
-			w.host(2).facts.Unneeded = map[string][]string{"ballast-topup": {"ca.pem"}}
-		},
-		events: "2 reload, restart ballast-topup; 3 reload, restart ballast-topup",
-		says:   "ballast-topup (target, flags or env, DELETE ca.pem)",
-	})
+func TestAStepNamesWhatChangesInEachSection(t *testing.T) {
+	h := &host{}
+	h.Steps = []hostinstall.Step{{Unit: hostinstall.WorkersUnit, Action: hostinstall.Restarted}}
+	h.Sections = []hostinstall.Section{
+		{Name: "archive"}, {Name: "webhook", New: true}, {Name: "topup", Stopped: true, Changes: []string{"NEW SIGNING SECRET"}},
+	}
+	wantText(t, h.actions(), "restart ballast-workers (webhook: new; topup: NEW SIGNING SECRET, stays stopped)")
 }
 
 func TestOnlySomeKeysNeedARestart(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"github.com/ballastdb/ballast/admin/hostinstall"
 	"github.com/ballastdb/ballast/admin/upgrade"
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/feature"
 	"github.com/ballastdb/ballast/internal/version"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -36,6 +37,10 @@ const (
 // members that are down, then the membership, and only then the members that serve. If only consent
 // is missing, the steps are set in spite of the error.
 func (r *Run) PlanChanges(ctx context.Context, c Consent) (err error) {
+	if r.Plan.InPlace {
+		return fmt.Errorf("a plan with --in-place has no hosts to install: start or restart %s, and run ballast cluster form %s",
+			r.inPlaceAdvice(), r.Dir)
+	}
 	r.Steps, r.former.NewOn = nil, c.NewOn
 	answers := r.cluster.StatusOfAll(ctx)
 	if err := r.checkServed(answers); err != nil {
@@ -43,10 +48,11 @@ func (r *Run) PlanChanges(ctx context.Context, c Consent) (err error) {
 	}
 	status := newest(answers)
 	isNew := !slices.ContainsFunc(r.members(), func(h *host) bool { return h.HasData }) && r.Obstacle == nil
-	// mayBeMember reports whether the cluster may still count on a host that has left the plan.
-	mayBeMember := func(name string) bool {
-		return status == nil && !isNew || slices.ContainsFunc(status.GetMembers(), func(m *ballastv1.Member) bool { return m.GetName() == name })
+	isListed := func(name string) bool {
+		return slices.ContainsFunc(status.GetMembers(), func(m *ballastv1.Member) bool { return m.GetName() == name })
 	}
+	// mayBeMember reports whether the cluster may still count on a host that has left the plan.
+	mayBeMember := func(name string) bool { return status == nil && !isNew || isListed(name) }
 	if err := r.planUrgent(answers); err != nil {
 		return err
 	}
@@ -63,6 +69,9 @@ func (r *Run) PlanChanges(ctx context.Context, c Consent) (err error) {
 		return nil
 	}
 	r.planFence(func(name string) bool { return status == nil && mayBeMember(name) && !slices.Contains(r.Remove, name) })
+	for _, h := range r.hosts { // the way back stays open longest if the old units go last
+		h.memberOnly = h.hasOldUnits()
+	}
 	var serving []*host
 	for _, h := range r.members() {
 		if h.Restored != "" {
@@ -107,8 +116,16 @@ func (r *Run) PlanChanges(ctx context.Context, c Consent) (err error) {
 		behind = behind || h.HasData && (h.NewPackage != "" || len(h.OldPrograms) > 0)
 		r.addWorkerRestarts(h)
 	}
-	if c.RaiseVersion && behind {
+	if status != nil {
+		r.planWithdrawals(isListed)
+	}
+	r.planRenewal()
+	raises := c.RaiseVersion && behind
+	if raises {
 		r.add(wholeCluster, "raise the cluster version, which cannot be undone", r.raise)
+	}
+	if raises || status.GetClusterVersion() >= feature.WorkerRole {
+		r.planHostCertificates()
 	}
 	return err
 }
@@ -125,18 +142,6 @@ func (r *Run) checkServed(answers []client.MemberStatus) error {
 		}
 	}
 	return nil
-}
-
-// addWorkerRestarts gives a host's workers the new program, after all members have it.
-func (r *Run) addWorkerRestarts(h *host) {
-	units := slices.DeleteFunc(slices.Clone(h.OldPrograms), func(unit string) bool {
-		return unit == hostinstall.MemberUnit || h.restarts(unit)
-	})
-	if len(units) > 0 {
-		r.add(h.name, "restart "+strings.Join(units, ", ")+" (new program)", func(ctx context.Context) error {
-			return h.Install(ctx, hostinstall.Update{Source: h.source, Restart: units})
-		})
-	}
 }
 
 func (r *Run) raise(ctx context.Context) error {

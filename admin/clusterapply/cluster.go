@@ -9,7 +9,6 @@ import (
 	"github.com/ballastdb/ballast/admin/membership"
 	"github.com/ballastdb/ballast/admin/upgrade"
 	"github.com/ballastdb/ballast/client"
-	"github.com/ballastdb/ballast/internal/workerkind"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -19,6 +18,7 @@ type cluster interface {
 	Status(ctx context.Context, address string) (*ballastv1.StatusResponse, error)
 	Examine(ctx context.Context, address string) (*ballastv1.ExamineResponse, error)
 	ForceLeadership(ctx context.Context, name string) (string, error)
+	Workers(context.Context) (*ballastv1.ListWorkersResponse, error)
 	// Join adds a member, in place of the named one unless replaces is empty.
 	Join(ctx context.Context, address, replaces string) error
 	Remove(ctx context.Context, name string) error
@@ -77,25 +77,8 @@ func (c remote) Raise(ctx context.Context, release string) error {
 	return err
 }
 
-// HandOver keeps a sink's position and its lease, so no event is lost, and only one process sends.
 func (c remote) HandOver(ctx context.Context, s clusterplan.Succession) error {
-	list, err := c.client.Sinks(ctx, "")
-	for _, sink := range list.GetSinks() {
-		kind, _ := workerkind.OfRecord(sink.GetName())
-		if kind != s.Kind || !slices.Contains(s.From, workerkind.Of(kind).Role.String()+"/"+sink.GetOwner()) {
-			continue
-		}
-		sink.Owner = s.To
-		answer, err := c.client.SaveSink(ctx, &ballastv1.SaveSinkRequest{Sink: sink})
-		if err != nil {
-			return err
-		}
-		if !answer.GetSaved() { // the sink's process has saved it meanwhile
-			return c.HandOver(ctx, s)
-		}
-		c.say(fmt.Sprintf("the sink %s belongs to the certificate %s now", sink.GetName(), s.To))
-	}
-	return err
+	return clusterplan.HandOver(ctx, c.client, s, c.say)
 }
 
 // runs reports whether the named member has answered.

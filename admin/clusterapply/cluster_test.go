@@ -84,12 +84,12 @@ func (l *leader) wantChanges(t *testing.T, want string) {
 	}
 }
 
-func TestTheRemoteClusterHandsOverOnlyTheWithdrawnCertificatesSinks(t *testing.T) {
+func TestTheRemoteClusterHandsOverOnlyTheSectionsSinks(t *testing.T) {
 	l := &leader{sinks: []*ballastv1.Sink{
 		{Name: "webhook", Owner: "webhook", Position: 1, Holder: "a"}, {Name: "mail", Owner: "token:mail"}, {Name: "kafka/own", Owner: "webhook"},
 	}}
 	c, _ := l.serve(t)
-	must(t, c.HandOver(t.Context(), clusterplan.Succession{Kind: "webhook", From: []string{"reader/webhook"}, To: "webhook-2"}))
+	must(t, c.HandOver(t.Context(), clusterplan.Succession{Kind: "webhook", To: "webhook-2"}))
 	l.wantChanges(t, "[webhook webhook-2 2 a\n]")
 }
 

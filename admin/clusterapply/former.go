@@ -13,7 +13,6 @@ import (
 
 	"github.com/ballastdb/ballast/admin/clusterplan"
 	"github.com/ballastdb/ballast/admin/hostinstall"
-	"github.com/ballastdb/ballast/internal/pki"
 )
 
 // stopTimeout limits the wait for a former host's services, because that host may be broken.
@@ -44,75 +43,29 @@ func (r *Run) connectFormer(ctx context.Context) error {
 }
 
 // planFence adds a step that withdraws the workers' certificates of hosts that have left the plan.
-// Then such a host charges no card and sends no event, whenever it returns. A worker has one name
-// on all hosts, so the others get a new name first.
+// Then such a host charges no card and sends no event, whenever it returns. Other hosts share the
+// identity of a section, so that identity is withdrawn only if all of them can get its successor.
 func (r *Run) planFence(mayStay func(name string) bool) {
-	var ids []string
-	leaving := slices.DeleteFunc(slices.Sorted(maps.Keys(r.exposed)), mayStay)
-	for _, name := range leaving {
-		ids = append(ids, r.exposed[name]...)
+	var ids, names []string
+	for _, name := range slices.DeleteFunc(slices.Sorted(maps.Keys(r.written.Exposed)), mayStay) {
+		own := slices.DeleteFunc(slices.Clone(r.written.Exposed[name]), func(id string) bool {
+			return clusterplan.IsOfSection(id) && (r.Obstacle != nil || slices.ContainsFunc(r.hosts, (*host).hasOldUnits))
+		})
+		if len(own) > 0 {
+			ids, names = append(ids, own...), append(names, name)
+		}
 	}
-	ids = slices.Compact(slices.Sorted(slices.Values(ids)))
-	ids = slices.DeleteFunc(ids, r.holdsBack)
 	if len(ids) == 0 {
 		return
 	}
-	names := slices.DeleteFunc(leaving, func(name string) bool {
-		return !slices.ContainsFunc(r.exposed[name], func(id string) bool { return slices.Contains(ids, id) })
-	})
-	r.addUrgent(fmt.Sprintf("withdraw %s, which %s had, and give the other hosts' workers new certificates",
-		strings.Join(ids, ", "), strings.Join(names, " and ")), func(ctx context.Context) error { return r.fence(ctx, ids, names) })
-	for _, h := range r.hosts { // so that each host gets a step, which installs its rewritten folder
-		if h.isMember() && !slices.Contains(h.NewFiles, clusterplan.ConfigFile) {
+	ids = slices.Compact(slices.Sorted(slices.Values(ids)))
+	r.addUrgent(fmt.Sprintf("withdraw %s, which %s had", strings.Join(ids, ", "), strings.Join(names, " and ")),
+		func(ctx context.Context) error { return r.fence(ctx, ids, names) })
+	for _, h := range r.members() { // so that each member gets a step, which installs its rewritten folder
+		if !slices.Contains(h.NewFiles, clusterplan.ConfigFile) {
 			h.NewFiles = append(h.NewFiles, clusterplan.ConfigFile)
 		}
-		for _, w := range h.source.Folder.Workers {
-			id, _ := identityIn(h.source, workerFile(w, "worker.crt"))
-			if slices.Contains(ids, id.Path()) && !slices.ContainsFunc(h.Steps, func(s hostinstall.Step) bool { return s.Unit == unitOf(w) }) {
-				h.Steps = append(h.Steps, hostinstall.Step{Unit: unitOf(w), Action: hostinstall.Restarted})
-			}
-		}
 	}
-}
-
-// holdsBack reports whether a worker's identity must stay for now, because a planned copy of the
-// worker may run, and none that runs can get a new certificate. It warns of what the copies lose.
-func (r *Run) holdsBack(id string) bool {
-	pem, err := pki.ReadFile(clusterplan.AuthorityCertificate(r.Dir))
-	if err != nil || r.restoring { // fence reports a missing authority, and a restore stops the workers
-		return false
-	}
-	issuer, _ := pki.ParseCertificates(pem) // the members trust no broken file
-	var unit string
-	var idle []string
-	var goesOn, stranded bool
-	for _, h := range r.hosts {
-		for _, w := range h.source.Folder.Workers {
-			if own, _ := identityIn(h.source, workerFile(w, "worker.crt")); own.Path() != id {
-				continue
-			}
-			unit = unitOf(w)
-			switch warning := r.renewalWarning(h, w, issuer); {
-			case slices.Contains(h.Steps, hostinstall.Step{Unit: unit, Action: hostinstall.Started}),
-				h.agent != nil && h.isMember() && !h.isOurs():
-				idle = append(idle, h.name)
-			case warning != "":
-				r.Say(warning)
-				stranded = true
-			default:
-				goesOn = true
-			}
-		}
-	}
-	switch {
-	case goesOn:
-	case stranded:
-		r.Say(fmt.Sprintf("warning: %s is not withdrawn yet, because %s would run nowhere. "+
-			"So a former host can still use that certificate. Repeat this command soon", id, unit))
-	case len(idle) > 0:
-		r.Say(fmt.Sprintf("warning: %s runs nowhere until this command has started it on %s", unit, strings.Join(idle, " or ")))
-	}
-	return stranded && !goesOn
 }
 
 func (r *Run) fence(ctx context.Context, ids, names []string) error {
@@ -165,8 +118,8 @@ func (r *Run) retire(ctx context.Context, h *host) error {
 }
 
 func (r *Run) adviseErasure(h *host) {
-	r.Say(fmt.Sprintf("%s keeps balances in /var/lib/ballast, and keys in /etc/ballast*. Erase its disk. If you cannot, "+
-		"add member/%s to %s, and change the workers' secrets", h.address(), h.name, clusterplan.WithdrawnKey))
+	r.Say(h.address() + " keeps balances in /var/lib/ballast, and keys in /etc/ballast*. Erase its disk. " +
+		"If you cannot, change the workers' secrets")
 }
 
 // checkFormerHosts refuses to start over while the cluster runs on hosts that have left the plan.

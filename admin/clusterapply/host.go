@@ -32,6 +32,8 @@ type host struct {
 	started bool
 	// harmed means that the member was unwell when the steps were planned.
 	harmed bool
+	// memberOnly means that the host's workers get a later step of their own.
+	memberOnly bool
 }
 
 func (h *host) address() string { return h.source.Folder.Host }
@@ -133,9 +135,10 @@ func (h *host) restartReason() string {
 	return ""
 }
 
-var fileTitles = map[string]string{"secret": "NEW SIGNING SECRET", clusterplan.EnvironmentFile: "target, flags or env"}
-
-var verbs = map[string]string{"started": "start", "restarted": "restart", "reloaded": "reload", "repaired": "repair", "removed": "remove"}
+var verbs = map[string]string{
+	"started": "start", "restarted": "restart", "reloaded": "reload", "renewed": "renew the certificate of", "repaired": "repair",
+	"removed": "remove",
+}
 
 // actions says what update would do. Empty: nothing.
 func (h *host) actions() string {
@@ -153,32 +156,16 @@ func (h *host) actions() string {
 	} else if len(h.NewFiles) > 0 {
 		member = "reload ballastd (" + strings.Join(h.NewFiles, ", ") + ")"
 	}
+	if i := slices.IndexFunc(h.Steps, func(s hostinstall.Step) bool { return s.Unit == hostinstall.MemberUnit }); i >= 0 {
+		member = cmp.Or(member, verbs[h.Steps[i].Action]+" "+hostinstall.MemberUnit)
+	}
 	if member != "" {
 		all = append(all, member)
 	}
-	for _, s := range h.Steps {
-		if s.Unit != hostinstall.MemberUnit || member == "" {
-			all = append(all, verbs[s.Action]+" "+s.Unit+h.newFilesOf(s.Unit))
-		}
+	if !h.memberOnly {
+		all = append(all, h.workerActions()...)
 	}
 	return strings.Join(all, ", ")
-}
-
-// newFilesOf names a worker's files that change or go, so that no secret is lost without a word.
-func (h *host) newFilesOf(unit string) string {
-	var names []string
-	for _, path := range h.NewWorkerFiles {
-		if name, found := strings.CutPrefix(path, "workers/"+strings.TrimPrefix(unit, "ballast-")+"/"); found {
-			names = append(names, cmp.Or(fileTitles[name], name))
-		}
-	}
-	if unneeded := h.Unneeded[unit]; len(unneeded) > 0 {
-		names = append(names, "DELETE "+strings.Join(unneeded, " "))
-	}
-	if len(names) == 0 {
-		return ""
-	}
-	return " (" + strings.Join(names, ", ") + ")"
 }
 
 func (r *Run) addUpdate(h *host) {
@@ -222,12 +209,13 @@ func (r *Run) update(ctx context.Context, h *host) error {
 				"When callers can wait, run systemctl restart ballastd on %s", h.name, h.address()))
 		}
 	}
-	u := hostinstall.Update{Source: h.source}
+	u := hostinstall.Update{Source: h.source, Stop: r.stoppedElsewhere(h), MemberOnly: h.memberOnly}
 	if restart {
 		u.Restart = []string{hostinstall.MemberUnit}
 	}
 	err := h.Install(ctx, u)
-	h.Steps, h.started = nil, restart && h.isMember()
+	h.Steps = slices.DeleteFunc(h.Steps, func(s hostinstall.Step) bool { return !h.memberOnly || s.Unit == hostinstall.MemberUnit })
+	h.started = h.started || restart && h.isMember()
 	if err == nil && serves {
 		err = r.await(ctx, func() error { return r.checkUpdated(ctx, h) })
 	}
@@ -249,23 +237,6 @@ func (r *Run) installPackage(ctx context.Context, h *host) (err error) {
 		return nil
 	})
 	return cmp.Or(waited, err)
-}
-
-// checkStandbys keeps new settings from a host's worker, if they have stopped it on another host.
-func (r *Run) checkStandbys(ctx context.Context, h *host) error {
-	for _, other := range r.hosts {
-		for _, w := range other.source.Folder.Workers {
-			unit := unitOf(w)
-			pending := slices.ContainsFunc(other.Steps, func(s hostinstall.Step) bool { return s.Unit == unit })
-			if pending || !h.restarts(unit) {
-				continue
-			}
-			if err := other.CheckSteady(ctx, unit); err != nil {
-				return fmt.Errorf("%s keeps its old settings, because the new settings fail on %w", h.name, err)
-			}
-		}
-	}
-	return nil
 }
 
 // awaitTurn waits until the other members are healthy. Before a restart, it also waits until writes

@@ -45,6 +45,9 @@ func (r *Run) planMembership(members []*ballastv1.Member) (err error) {
 		if name := r.Plan.MemberName(former.Number); unplanned[name] != nil && joining[former.Successor] {
 			unplanned[name], joining[former.Successor] = nil, false
 			r.addMembership(name, "replace with the member at "+former.Successor, func(ctx context.Context) error {
+				if err := r.load(clusterplan.Options{Removed: name}); err != nil {
+					return err
+				}
 				return r.cluster.Join(ctx, clusterplan.OperatorAddress(former.Successor), name)
 			})
 		}
@@ -58,12 +61,12 @@ func (r *Run) planMembership(members []*ballastv1.Member) (err error) {
 		if unplanned[name] == nil {
 			continue
 		}
-		if !slices.ContainsFunc(r.Plan.Former, func(f clusterplan.FormerHost) bool { return r.Plan.MemberName(f.Number) == name }) {
-			r.Say(fmt.Sprintf("warning: the plan does not know which workers %s had, so they can still charge cards and send events. "+
-				"Add their present certificates, such as writer/topup, to %s in members.toml", name, clusterplan.WithdrawnKey))
+		if !r.isFormer(name) {
+			r.Say(fmt.Sprintf("warning: the plan does not know which certificate the workers of %s had. Unless its name was worker/%[1]s, "+
+				"they can still charge cards and send events: add that name to %s in members.toml", name, clusterplan.WithdrawnKey))
 		}
 		r.addMembership(name, "remove from the cluster", func(ctx context.Context) error {
-			if err := r.awaitHistory(ctx, name); err != nil {
+			if err := errors.Join(r.awaitHistory(ctx, name), r.load(clusterplan.Options{Removed: name})); err != nil {
 				return err
 			}
 			return r.cluster.Remove(ctx, name)

@@ -19,31 +19,40 @@ import (
 	"github.com/ballastdb/ballast/views/activity"
 )
 
+// restoration says what a restore reads.
+type restoration struct {
+	plan   clusterplan.Recovery
+	source string
+	// backup is the source, if that is a file on this machine.
+	backup string
+	flags  []string
+	action string
+}
+
 // PlanRestore sets the steps that restore the cluster onto blank hosts. source is a backup on this
 // machine, an archive that the hosts can read, or empty for the plan's archive. flags are for
-// ballastd restore. Only the archive's workers are started, because the others would charge cards
-// and send events before an operator has seen what was dropped.
+// ballastd restore. All workers start, because the restored cluster itself makes top-ups and event
+// sinks wait.
 func (r *Run) PlanRestore(ctx context.Context, source string, flags []string) error {
 	recovery, err := r.Plan.Recovery(r.Dir)
 	if err := cmp.Or(withAdvice(r.Obstacle), err); err != nil {
 		return err
 	}
-	source = cmp.Or(source, recovery.Archive.Target)
-	request := hostinstall.Restore{Key: fmt.Sprintf("%q", append([]string{source}, flags...)), Args: flags}
-	backup := ""
-	switch info, err := os.Stat(source); {
-	case source == "":
+	what := restoration{plan: recovery, source: cmp.Or(source, recovery.Archive.Target), flags: flags}
+	what.action = "restore " + strings.Join(append([]string{what.source}, flags...), " ")
+	switch info, err := os.Stat(what.source); {
+	case what.source == "":
 		return errors.New("the plan has no archive: name a backup file after the plan's directory")
 	case err == nil && !info.IsDir():
-		backup, request.Args = source, append(request.Args, "-")
-	case strings.HasPrefix(source, "s3://") || filepath.IsAbs(source):
-		for _, file := range recovery.Identities {
-			request.Args = append(request.Args, "--identity="+file)
-		}
-		request.Args, request.Archive = append(request.Args, source), recovery.Archive
-	default:
-		return fmt.Errorf("%s is not a backup file, s3://BUCKET/PREFIX, or the absolute path of an archive on the hosts", source)
+		what.backup = what.source
+	case !strings.HasPrefix(what.source, "s3://") && !filepath.IsAbs(what.source):
+		return fmt.Errorf("%s is not a backup file, s3://BUCKET/PREFIX, or the absolute path of an archive on the hosts", what.source)
 	}
+	r.restoring = true
+	if r.Plan.InPlace {
+		return r.planRestoreInPlace(ctx, what)
+	}
+	request := what.request(r.Dir)
 	first, err := r.firstOfRestore(request.Key)
 	if err == nil && !first.HasData {
 		err = r.checkFormerHosts(ctx)
@@ -51,46 +60,55 @@ func (r *Run) PlanRestore(ctx context.Context, source string, flags []string) er
 	if err != nil {
 		return err
 	}
-	r.restoring = true
-	if err := r.load(clusterplan.Options{}); err != nil {
-		return err
-	}
-	for _, h := range r.hosts {
-		if err := r.survey(ctx, h); err != nil {
-			return err
-		}
-	}
 	r.planFence(func(string) bool { return false })
 	r.planRetirements(func(string) bool { return false })
 	for _, h := range r.hosts {
 		r.addUpdate(h)
 	}
-	preface := advise(&request, recovery, r.Dir, source, backup != "")
 	if !first.HasData {
-		r.add(first.name, "restore "+strings.Join(append([]string{source}, flags...), " "), func(ctx context.Context) error {
-			return r.restore(ctx, first, request, backup)
-		})
+		r.add(first.name, what.action, func(ctx context.Context) error { return r.restore(ctx, first, request, what.backup) })
 	}
 	r.add(wholeCluster, "wait until all members have the restored data", func(ctx context.Context) error {
 		if err := r.awaitMembers(ctx); err != nil {
 			return err
 		}
-		r.Say(strings.TrimSpace(strings.Join(append(preface, first.Report), "\n")))
+		r.Say(strings.TrimSpace(strings.Join(append(what.preface(), first.Report), "\n")))
 		return first.CompleteRestore(ctx)
 	})
 	return nil
 }
 
-// advise tells ballastd restore how its report must name the sources, and returns the lines that
-// come before that report.
-func advise(request *hostinstall.Restore, plan clusterplan.Recovery, dir, source string, isBackup bool) (lines []string) {
-	words := "--plan " + activity.ShellWord(dir)
-	if source != plan.Archive.Target {
-		words = activity.ShellWord(source) + " " + words
+// request returns the run of ballastd restore for a host.
+func (what restoration) request(dir string) hostinstall.Restore {
+	request := hostinstall.Restore{Key: fmt.Sprintf("%q", append([]string{what.source}, what.flags...)), Args: slices.Clone(what.flags)}
+	if what.backup != "" {
+		request.Args = append(request.Args, "-")
+	} else {
+		for _, file := range what.plan.Identities {
+			request.Args = append(request.Args, "--identity="+file)
+		}
+		request.Args, request.Archive = append(request.Args, what.source), what.plan.Archive
 	}
-	folder := source
-	if isBackup {
-		folder = plan.Archive.Target
+	env := map[string]string{restoreenv.Source: what.sourceWords(dir)}
+	maps.Copy(env, request.Archive.Env)
+	request.Archive.Env = env
+	return request
+}
+
+// sourceWords says how the report of ballastd restore must name the sources.
+func (what restoration) sourceWords(dir string) string {
+	words := "--plan " + activity.ShellWord(dir)
+	if what.source != what.plan.Archive.Target {
+		words = activity.ShellWord(what.source) + " " + words
+	}
+	return words
+}
+
+// preface returns the lines that come before that report.
+func (what restoration) preface() (lines []string) {
+	folder := what.source
+	if what.backup != "" {
+		folder = what.plan.Archive.Target
 	}
 	switch {
 	case folder == "":
@@ -98,11 +116,6 @@ func advise(request *hostinstall.Restore, plan clusterplan.Recovery, dir, source
 	case filepath.IsAbs(folder):
 		lines = append(lines, "The command below reads "+folder+", so mount or copy the archive to that path on this machine.")
 	}
-	request.Archive.Env = maps.Clone(request.Archive.Env)
-	if request.Archive.Env == nil {
-		request.Archive.Env = map[string]string{}
-	}
-	request.Archive.Env[restoreenv.Source] = words
 	return append(lines, "Run the command below where the members' port 7401 is reachable.")
 }
 
@@ -120,9 +133,7 @@ func (r *Run) firstOfRestore(key string) (*host, error) {
 		return nil, fmt.Errorf("%s has data, which may be newer than the archive or the backup. A restore needs blank hosts: "+
 			"see docs/runbooks/restore-from-backup.md", members[i].name)
 	}
-	return members[max(0, slices.IndexFunc(members, func(h *host) bool {
-		return slices.ContainsFunc(h.source.Folder.Workers, func(w clusterplan.PlacedWorker) bool { return w.Name == clusterplan.TrialRestore })
-	}))], nil
+	return members[max(0, slices.IndexFunc(members, func(h *host) bool { return h.source.Folder.Has(clusterplan.TrialRestore) }))], nil
 }
 
 func (r *Run) restore(ctx context.Context, h *host, request hostinstall.Restore, backup string) (err error) {

@@ -9,19 +9,18 @@ import (
 	"uuid"
 
 	"github.com/ballastdb/ballast/admin/clusterplan"
-	"github.com/ballastdb/ballast/admin/hostinstall"
 	"github.com/ballastdb/ballast/internal/testing/testbuild"
 )
 
-// The report is that of the real ballastd, which must understand the variables that advise sets.
+// The report is that of the real ballastd, which must understand the variables of the request.
 func TestARestoredBackupIsComparedWithTheArchive(t *testing.T) {
 	program := filepath.Join(testbuild.Programs(t, "ballastd"), "ballastd")
 	report := func(plan clusterplan.Recovery) string {
 		backup, err := os.Open("../../tests/compat/testdata/295f951c/cluster.backup")
 		must(t, err)
 		defer backup.Close()
-		var request hostinstall.Restore
-		preface := advise(&request, plan, "plan", "bank.backup", true)
+		what := restoration{plan: plan, source: "bank.backup", backup: "bank.backup"}
+		request, preface := what.request("plan"), what.preface()
 		restore := exec.CommandContext(t.Context(), program,
 			"restore", "-", "--data-dir", filepath.Join(t.TempDir(), "data"), "--cluster-id", uuid.New().String(), "--name", "n1")
 		restore.Stdin, restore.Stderr = backup, t.Output()

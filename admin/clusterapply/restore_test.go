@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/ballastdb/ballast/admin/clusterplan"
+	"github.com/ballastdb/ballast/internal/feature"
 )
 
 func TestARestore(t *testing.T) {
@@ -24,10 +25,10 @@ func TestARestore(t *testing.T) {
 		}
 	}
 	fromArchive, fromBackup := new(""), new("PLAN/bank.backup")
-	const starts = "1 start, remove ballast-webhook; 2 start, remove ballast-topup; 3 start; "
+	const starts = "1 start; 2 start; 3 start; "
 	tell(t,
 		story{
-			name: "stops all workers but the archive's", workers: workers, given: wiped, restore: fromArchive,
+			name: "reads the plan's archive", workers: workers, given: wiped, restore: fromArchive,
 			events: starts + "3 restore --identity=key s3://ballast/bank",
 			says:   "map[AWS_CA_BUNDLE:ca.pem _BALLASTD_DROPPED_SOURCE:--plan PLAN]",
 			then: func(t *testing.T, w *world) { // what finish-restore takes from the plan
@@ -54,8 +55,25 @@ func TestARestore(t *testing.T) {
 		},
 		story{
 			name: "withdraws the workers of former hosts", workers: workers, given: and(wiped, dead(1), planning(4, 2, 3)), restore: fromArchive,
-			events: "2 gets ballastd.toml; 3 gets ballastd.toml; 4 start; 2 start, remove ballast-topup; " +
-				"3 start, restart ballast-trial-restore; 3 restore --identity=key s3://ballast/bank; sinks to webhook-2",
+			events: "2 gets ballastd.toml; 3 gets ballastd.toml; 4 start, start ballast-workers; 2 start, restart ballast-workers; " +
+				"3 start, restart ballast-workers; 3 restore --identity=key s3://ballast/bank",
+			then: func(t *testing.T, w *world) { // an old member must reach the restored cluster, to learn that it must stop
+				w.mustApply()
+				wantText(t, []string{w.host(2).config["withdrawn_certificates"]}, "[worker/n-1]")
+			},
+		},
+		story{
+			name: "hands over the sinks of an earlier moment", workers: workers, given: and(wiped, ownedBy("webhook")), restore: fromArchive,
+			events: starts + "3 restore --identity=key s3://ballast/bank; sinks to role:worker",
+		},
+		story{
+			name: "but only after the raise", workers: workers, restore: fromArchive, events: starts + "3 restore --identity=key s3://ballast/bank",
+			given: and(wiped, ownedBy("webhook"), func(w *world) { w.clusterVersion = feature.WorkerRole - 1 }),
+			then: func(t *testing.T, w *world) {
+				w.consent.RaiseVersion = true
+				w.mustApply()
+				wantText(t, w.events, "[raise sinks to role:worker]")
+			},
 		},
 		story{
 			name: "stops former hosts", given: and(wiped, planning(4, 2, 3)), restore: fromBackup,

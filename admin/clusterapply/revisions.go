@@ -41,8 +41,6 @@ func (h *host) stamps() (last, succeeded string) {
 	return h.Revision, h.Revision
 }
 
-func (h *host) isUnfinished() bool { return strings.Contains(h.Revision, " ") }
-
 func digest(value any) string {
 	data, _ := json.Marshal(value) // it has only text and bytes
 	return fmt.Sprintf("%.8x", sha256.Sum256(data))
@@ -120,6 +118,9 @@ func (r *Run) saveRevisions() error {
 
 // stamp records the revision in the plan and then on every host, before anything else changes.
 func (r *Run) stamp(ctx context.Context) error {
+	if r.Plan.InPlace {
+		return nil
+	}
 	if err := r.saveRevisions(); err != nil {
 		return err
 	}

@@ -40,6 +40,8 @@ type Options struct {
 	Timeout time.Duration
 	// Say reports progress. Waiting reports a wait, often with the same text.
 	Say, Waiting func(text string)
+	// FindDaemon returns the path of ballastd on this machine, for a plan with --in-place.
+	FindDaemon func() (string, error)
 
 	// Tests replace ssh and the cluster.
 	dial    func(ctx context.Context, host string, mayPrompt bool) (agent, error)
@@ -77,10 +79,9 @@ type Run struct {
 	operator    *tlsauth.Store
 	former      clusterplan.Former
 	revisions   revisions
-	// exposed and successions are as in clusterplan.Result.
-	exposed     map[string][]string
-	successions []clusterplan.Succession
-	// restoring leaves out all workers but the archive's.
+	// written is the plan's state after its last change.
+	written clusterplan.Result
+	// restoring means that the workers wait for ballast cluster finish-restore.
 	restoring bool
 }
 
@@ -93,11 +94,19 @@ func Open(ctx context.Context, o Options) (*Run, error) {
 		defer mu.Unlock()
 		o.Say(text)
 	}
-	for _, phase := range []func(context.Context) error{r.read, r.connect, r.examine, r.checkRevisions, r.checkWithdrawn, r.connectFormer} {
-		if err := phase(ctx); err != nil {
-			r.Close()
-			return nil, err
+	err := r.read()
+	phases := []func(context.Context) error{r.connect, r.examine, r.checkRevisions, r.checkWithdrawn, r.connectFormer}
+	if r.Plan.InPlace {
+		phases = []func(context.Context) error{r.examine}
+	}
+	for _, phase := range phases {
+		if err == nil {
+			err = phase(ctx)
 		}
+	}
+	if err != nil {
+		r.Close()
+		return nil, err
 	}
 	var absences []error
 	for _, h := range r.hosts {
@@ -126,7 +135,7 @@ func (r *Run) Close() {
 	_ = r.lock.Close() // it was only read
 }
 
-func (r *Run) read(context.Context) (err error) {
+func (r *Run) read() (err error) {
 	ssh := dialer{Options: r.Options, script: startAgent, silence: maxSilence}
 	if r.Package != "" {
 		if kind := filepath.Ext(r.Package); kind != ".deb" && kind != ".rpm" {
@@ -141,9 +150,6 @@ func (r *Run) read(context.Context) (err error) {
 	}
 	if r.Plan, err = clusterplan.Read(r.Dir); err != nil {
 		return fmt.Errorf("expected the directory that ballast cluster plan wrote: %w", err)
-	}
-	if r.Plan.InPlace {
-		return errors.New("a plan with --in-place has no hosts to install: follow the README.md files in its folders")
 	}
 	if r.lock, err = flock.Open(r.Dir); err != nil {
 		return err
@@ -167,9 +173,9 @@ func (r *Run) load(change clusterplan.Options) error {
 	if err != nil {
 		return err
 	}
-	r.Plan = plan.Plan
-	r.exposed = plan.Exposed
-	r.successions = plan.Successions
+	if r.Plan, r.written = plan.Plan, plan; plan.InPlace { // it has no hosts to install
+		return nil
+	}
 	if r.hosts == nil {
 		for _, note := range plan.Notes {
 			r.Say(note)
@@ -183,13 +189,7 @@ func (r *Run) load(change clusterplan.Options) error {
 			return err
 		}
 	}
-	err = r.readRevisions()
-	for _, h := range r.hosts {
-		h.source.Folder.Workers = slices.DeleteFunc(h.source.Folder.Workers, func(w clusterplan.PlacedWorker) bool {
-			return r.restoring && w.Name != clusterplan.Archive && w.Name != clusterplan.TrialRestore
-		})
-	}
-	return err
+	return r.readRevisions()
 }
 
 // connect takes the hosts in order, so that one of two runs gets all locks, and ssh can ask
@@ -250,7 +250,7 @@ func (r *Run) examine(ctx context.Context) error {
 	return nil
 }
 
-func (r *Run) members() []*host { return r.hosts[:len(r.Plan.Hosts)] }
+func (r *Run) members() []*host { return r.hosts[:min(len(r.hosts), len(r.Plan.Hosts))] }
 
 func (r *Run) add(target, action string, do func(context.Context) error) {
 	r.Steps = append(r.Steps, Step{Target: target, Action: action, do: do})
@@ -277,6 +277,10 @@ func (r *Run) Execute(ctx context.Context) error {
 		return fmt.Errorf("only the urgent steps were done. A member that lacks a withdrawal admits that certificate whenever it runs. "+
 			"Remove the cause, then repeat the command.\n%w", err)
 	}
+	if r.Plan.InPlace {
+		r.former.Exists = true
+		return r.form(ctx, false)
+	}
 	r.revisions.Rights = r.plannedRights()
 	if err := r.saveRevisions(); err != nil {
 		return err
@@ -284,16 +288,16 @@ func (r *Run) Execute(ctx context.Context) error {
 	if err := r.awaitMembers(ctx); err != nil { // so that form finds a cluster, and only waits
 		return err
 	}
-	if err := r.handOver(ctx); err != nil {
+	if err := r.handOver(ctx, r.written.Successions); err != nil {
 		return err
 	}
 	if err := r.form(ctx, len(r.Steps) > 0 && !r.restoring); err != nil {
 		return err
 	}
-	if err := r.stampAll(ctx, func(*host) string { return r.revisions.last() }); err != nil || len(r.exposed) == 0 {
+	if err := r.stampAll(ctx, func(*host) string { return r.revisions.last() }); err != nil || len(r.written.Exposed) == 0 {
 		return err
 	}
-	ids := slices.Concat(slices.Collect(maps.Values(r.exposed))...)
+	ids := slices.Concat(slices.Collect(maps.Values(r.written.Exposed))...)
 	slices.Sort(ids)
 	return fmt.Errorf("the steps are done, but a former host can still use %s. Repeat the command to finish the removal",
 		strings.Join(slices.Compact(ids), ", "))

@@ -8,7 +8,6 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
 
-	"github.com/ballastdb/ballast/admin/clusterplan"
 	"github.com/ballastdb/ballast/admin/hostinstall"
 	"github.com/ballastdb/ballast/client"
 )
@@ -113,9 +112,9 @@ func (r *Run) Connect() (*client.Client, error) { return r.Plan.Connect(r.Dir, r
 // HasRoute reports whether this machine reaches a member without SSH.
 func (r *Run) HasRoute(ctx context.Context) bool {
 	var ways []dialFunc
-	for _, host := range r.Plan.Hosts {
+	for _, address := range r.Plan.ClientAddresses() {
 		ways = append(ways, func(ctx context.Context) (net.Conn, error) {
-			return (&net.Dialer{Timeout: 3 * time.Second}).DialContext(ctx, "tcp", clusterplan.ClientAddress(host))
+			return (&net.Dialer{Timeout: 3 * time.Second}).DialContext(ctx, "tcp", address)
 		})
 	}
 	conn, err := firstOf(ctx, ways)

@@ -3,11 +3,9 @@ package clusterapply
 import (
 	"bytes"
 	"context"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"maps"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -23,11 +21,9 @@ type delivery struct {
 	actions map[string]bool
 	// withdrawn has the identities that a member has yet to withdraw, as ROLE/NAME.
 	withdrawn map[string]bool
-	// handsOver is for the sinks of an earlier withdrawal, whose run did not finish.
-	handsOver bool
 	// The workers get their new certificates before the members withdraw the old ones.
 	workers, members []amendment
-	// warnings name the workers that a withdrawal shuts out.
+	// warnings name the hosts whose workers a withdrawal may shut out.
 	warnings []string
 }
 
@@ -49,11 +45,9 @@ func (r *Run) planUrgent(answers []client.MemberStatus) error {
 		}
 	}
 	for _, warning := range d.warnings {
-		r.Say(warning)
-	}
-	if len(r.successions) > 0 && !d.withdraws() && newest(answers) != nil && slices.ContainsFunc(r.hosts, (*host).isUnfinished) {
-		d.actions["make sure that each sink belongs to its new certificate"] = true
-		d.handsOver = true
+		if d.withdraws() {
+			r.Say(warning)
+		}
 	}
 	if len(d.actions) > 0 {
 		r.addUrgent(strings.Join(slices.Sorted(maps.Keys(d.actions)), ", "), func(ctx context.Context) error { return r.deliver(ctx, d) })
@@ -81,45 +75,33 @@ func (r *Run) delivery(all bool) delivery {
 		}
 	}
 	for _, h := range r.hosts {
-		for _, w := range h.source.Folder.Workers {
-			certificate, key := workerFile(w, "worker.crt"), workerFile(w, "worker.key")
-			isNew := slices.Contains(h.NewWorkerFiles, certificate)
-			if warning := r.renewalWarning(h, w, certificatesIn(h.source, certificate)); warning != "" {
-				if d.withdrawsFrom(h, w) {
-					d.warnings = append(d.warnings, warning)
-				}
-			} else if isNew && (all || d.withdraws()) {
-				folder := h.source.Folder
-				folder.Peers, folder.Workers = "", []clusterplan.PlacedWorker{w}
-				files := map[string][]byte{certificate: h.source.Files[certificate], key: h.source.Files[key]}
-				d.workers = append(d.workers, amendment{h, hostinstall.Source{Folder: folder, Files: files}})
-				d.actions["give "+unitOf(w)+" its new certificate"] = true
-			}
+		if all || d.withdraws() {
+			r.addWorkerCertificates(h, &d)
 		}
 	}
 	return d
 }
 
-// withdrawsFrom reports whether the delivery withdraws an earlier name of a worker. Those are the
-// worker's own name, and that name with a number.
-func (d delivery) withdrawsFrom(h *host, w clusterplan.PlacedWorker) bool {
-	id, _ := identityIn(h.source, workerFile(w, "worker.crt"))
-	id.Name = w.Name
-	return slices.ContainsFunc(slices.Collect(maps.Keys(d.withdrawn)), func(withdrawn string) bool {
-		return strings.TrimRight(withdrawn, "-0123456789") == id.Path()
-	})
-}
-
-// renewalWarning says why a worker cannot get a certificate with this chain now, or is empty.
-func (r *Run) renewalWarning(h *host, w clusterplan.PlacedWorker, chain []*x509.Certificate) string {
-	const warning = "warning: %s on %s cannot get a new certificate, because %s"
-	switch {
-	case h.agent == nil:
-		return fmt.Sprintf(warning, unitOf(w), h.name, "its host is out of reach")
-	case !r.membersTrust(chain):
-		return fmt.Sprintf(warning, unitOf(w), h.name, "the members do not trust its authority yet")
+// addWorkerCertificates adds the new certificates of a host's workers, if the members trust them.
+func (r *Run) addWorkerCertificates(h *host, d *delivery) {
+	files := map[string][]byte{}
+	for _, certificate := range h.NewWorkerFiles {
+		stem, isCertificate := strings.CutSuffix(certificate, "worker.crt")
+		switch {
+		case !isCertificate || h.agent == nil:
+		case !r.membersTrust(certificatesIn(h.source, certificate)):
+			d.warnings = append(d.warnings, fmt.Sprintf("warning: %s/%s cannot be installed, because the members do not trust its authority yet",
+				h.name, certificate))
+		default:
+			files[certificate], files[stem+"worker.key"] = h.source.Files[certificate], h.source.Files[stem+"worker.key"]
+		}
 	}
-	return ""
+	if len(files) > 0 {
+		folder := h.source.Folder
+		folder.Peers = ""
+		d.workers = append(d.workers, amendment{h, hostinstall.Source{Folder: folder, Files: files}})
+		d.actions["give the workers their new certificates"] = true
+	}
 }
 
 // urgentFiles only adds to the installed withdrawals.
@@ -175,9 +157,8 @@ func (h *host) addReloadedFiles(files map[string][]byte, actions map[string]bool
 // again.
 func (r *Run) deliver(ctx context.Context, d delivery) error {
 	for _, a := range d.workers {
-		unit := unitOf(a.source.Folder.Workers[0])
 		if err := a.to.Amend(ctx, a.source); err != nil {
-			r.Say(fmt.Sprintf("warning: %s on %s lacks its new certificate: %v", unit, a.to.name, err))
+			r.Say(fmt.Sprintf("warning: the workers of %s lack their new certificate: %v", a.to.name, err))
 		}
 	}
 	var lacking []string
@@ -193,14 +174,10 @@ func (r *Run) deliver(ctx context.Context, d delivery) error {
 			r.Say(h.name + " has this change")
 		}
 	}
-	var err error
 	if d.withdraws() && slices.ContainsFunc(r.members(), (*host).serves) {
-		err = errors.Join(r.enforce(ctx, lacking), r.handOver(ctx))
-	} else if d.handsOver {
-		err = r.handOver(ctx)
-	}
-	if err != nil {
-		r.Say(fmt.Sprintf("warning: %v", err))
+		if err := errors.Join(r.enforce(ctx, lacking), r.handOver(ctx, r.written.Successions)); err != nil {
+			r.Say(fmt.Sprintf("warning: %v", err))
+		}
 	}
 	return ctx.Err()
 }
@@ -222,21 +199,4 @@ func (r *Run) enforce(ctx context.Context, lacking []string) error {
 		return nil
 	}
 	return failure(r.cluster.ForceLeadership(ctx, have[0]))
-}
-
-// handOver gives each sink whose certificate is withdrawn to the new certificate.
-func (r *Run) handOver(ctx context.Context) error {
-	for _, s := range r.successions {
-		if err := r.cluster.HandOver(ctx, s); err != nil {
-			return fmt.Errorf("the %s sink could not be given to its new certificate, so repeat the command: %w", s.Kind, err)
-		}
-	}
-	return nil
-}
-
-func unitOf(w clusterplan.PlacedWorker) string { return "ballast-" + w.Name }
-
-// workerFile returns the path of a worker's file in its host's folder.
-func workerFile(w clusterplan.PlacedWorker, name string) string {
-	return filepath.Join("workers", w.Name, name)
 }

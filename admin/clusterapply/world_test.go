@@ -36,8 +36,8 @@ type world struct {
 	leader   string
 	options  Options
 	consent  Consent
-	// clusterVersion is the version in force, or 0 for the oldest served one. The programs support
-	// one more.
+	// clusterVersion is the version in force, or 0 for the one with the role worker. The
+	// programs support one more.
 	clusterVersion uint32
 	// events are the changes, in order. Machines are called by their numbers.
 	events []string
@@ -46,6 +46,11 @@ type world struct {
 	onEvent func(event string)
 	// workersFail is the result of waiting for the workers.
 	workersFail error
+	// reports are the workers' reports.
+	reports []*ballastv1.Worker
+	// owner owns the sinks, and refusesSinks is the result of a handover.
+	owner        string
+	refusesSinks error
 }
 
 func addressOf(number int) string { return fmt.Sprintf("127.0.114.%d", number) }
@@ -67,7 +72,7 @@ func (w *world) host(number int) *machine { return w.at(addressOf(number)) }
 func (w *world) at(address string) *machine {
 	address, _, _ = strings.Cut(address, ":")
 	if w.machines[address] == nil {
-		w.machines[address] = &machine{w: w, address: address, files: map[string][]byte{}, loaded: map[string]string{}, fails: map[string]error{}}
+		w.machines[address] = &machine{w: w, address: address, files: map[string][]byte{}, fails: map[string]error{}}
 	}
 	return w.machines[address]
 }
@@ -172,9 +177,13 @@ type machine struct {
 	// busyFor is how often the package manager is locked.
 	busyFor int
 
-	name   string
-	files  map[string][]byte
-	loaded map[string]string
+	name  string
+	files map[string][]byte
+	// loaded is what the running workers have read.
+	loaded string
+	// hasOldUnits means that the workers run as in 0.14.0. stopped has the stopped sections.
+	hasOldUnits bool
+	stopped     []string
 	// config is that of the running member.
 	config map[string]string
 	// The member runs, but does not answer, lags behind, or has a hole in its history.
@@ -192,9 +201,12 @@ func (m *machine) die() { m.fails["ssh"], m.facts.Running = errors.New(m.address
 
 func (m *machine) installed() hostinstall.Source { return hostinstall.Source{Files: m.files} }
 
-func contentOf(s hostinstall.Source, prefix string) (content string) {
+// contentOf returns what the workers read only when they start.
+func contentOf(s hostinstall.Source) (content string) {
 	for _, name := range slices.Sorted(maps.Keys(s.Files)) {
-		if strings.HasPrefix(name, prefix) && strings.HasPrefix(name, "workers/") == (prefix != "") {
+		if id, isCertificate := identityIn(s, name); isCertificate && strings.HasSuffix(name, "worker.crt") {
+			content += id.Path()
+		} else if strings.HasPrefix(name, "workers/") {
 			content += string(s.Files[name])
 		}
 	}
@@ -213,24 +225,38 @@ func (m *machine) Survey(_ context.Context, s hostinstall.Source) (hostinstall.F
 			f.NewWorkerFiles = append(f.NewWorkerFiles, name)
 		}
 	}
-	f.Steps = m.workerSteps(s)
+	f.Steps, f.Hostname = m.workerSteps(s), m.address
+	for _, w := range s.Folder.Workers {
+		has, wants := string(m.files["workers/workers.toml"]), string(s.Files["workers/workers.toml"])
+		section := hostinstall.Section{Name: w.Name, New: !strings.Contains(has, "["+w.Name+"]"), Stopped: slices.Contains(m.stopped, w.Name)}
+		if !section.New && has != wants {
+			section.Changes = []string{"settings"}
+		}
+		f.Sections = append(f.Sections, section)
+	}
 	return f, m.fails["Survey"]
 }
 
-func (m *machine) workerSteps(s hostinstall.Source) (steps []hostinstall.Step) {
-	unplanned := maps.Clone(m.loaded)
-	for _, w := range s.Folder.Workers {
-		if loaded := m.loaded[unitOf(w)]; loaded == "" {
-			steps = append(steps, hostinstall.Step{Unit: unitOf(w), Action: "started"})
-		} else if loaded != contentOf(s, "workers/"+w.Name) {
-			steps = append(steps, hostinstall.Step{Unit: unitOf(w), Action: hostinstall.Restarted})
+func (m *machine) workerSteps(s hostinstall.Source) []hostinstall.Step {
+	step := func(action string) []hostinstall.Step {
+		return []hostinstall.Step{{Unit: hostinstall.WorkersUnit, Action: action}}
+	}
+	switch planned := contentOf(s); {
+	case m.hasOldUnits:
+		return append(step(hostinstall.Started), hostinstall.Step{Unit: "ballast-topup", Action: hostinstall.Replaced})
+	case planned == "" && m.loaded != "":
+		return step(hostinstall.Removed)
+	case planned != "" && m.loaded == "":
+		return step(hostinstall.Started)
+	case planned != m.loaded:
+		return step(hostinstall.Restarted)
+	}
+	for name, content := range s.Files {
+		if strings.HasSuffix(name, "worker.crt") && !bytes.Equal(content, m.files[name]) {
+			return step("renewed")
 		}
-		delete(unplanned, unitOf(w))
 	}
-	for _, unit := range slices.Sorted(maps.Keys(unplanned)) {
-		steps = append(steps, hostinstall.Step{Unit: unit, Action: hostinstall.Removed})
-	}
-	return steps
+	return nil
 }
 
 func (m *machine) Install(_ context.Context, u hostinstall.Update) error {
@@ -242,11 +268,12 @@ func (m *machine) Install(_ context.Context, u hostinstall.Update) error {
 		done = []string{"reload"}
 	}
 	for _, s := range m.workerSteps(u.Source) {
-		done = append(done, verbs[s.Action]+" "+s.Unit)
+		if !u.MemberOnly {
+			done = append(done, strings.Fields(cmp.Or(verbs[s.Action], "stop"))[0]+" "+s.Unit)
+		}
 	}
-	clear(m.loaded)
-	for _, w := range u.Source.Folder.Workers {
-		m.loaded[unitOf(w)] = contentOf(u.Source, "workers/"+w.Name)
+	if !u.MemberOnly {
+		m.loaded, m.hasOldUnits, m.stopped = contentOf(u.Source), false, append(m.stopped, u.Stop...)
 	}
 	maps.Copy(m.files, u.Source.Files)
 	m.reload()
@@ -305,7 +332,7 @@ func (m *machine) Retire(ctx context.Context, _ hostinstall.Source) error {
 		}
 	}
 	m.facts.Running = false
-	clear(m.loaded)
+	m.loaded = ""
 	m.record("stop")
 	return nil
 }
@@ -364,7 +391,7 @@ func (w *world) Status(_ context.Context, address string) (*ballastv1.StatusResp
 	}
 	s.Phase = ballastv1.Phase_PHASE_SERVING
 	s.Leader = w.leader
-	s.ClusterVersion = cmp.Or(w.clusterVersion, feature.OldestServed)
+	s.ClusterVersion = cmp.Or(w.clusterVersion, feature.WorkerRole)
 	s.NewestClusterVersion = s.GetClusterVersion() + 1
 	for _, name := range w.members {
 		s.Members = append(s.Members, &ballastv1.Member{Id: name, Name: name, Role: ballastv1.Role_ROLE_VOTER})
@@ -444,15 +471,21 @@ func (w *world) Form(_ context.Context, f clusterplan.Former) error {
 }
 
 func (w *world) Raise(context.Context, string) error {
+	w.clusterVersion = 0
 	w.record("raise")
 	return nil
 }
 
 func (w *world) HandOver(_ context.Context, s clusterplan.Succession) error {
-	if event := "sinks to " + s.To; !slices.Contains(w.events, event) {
-		w.record("%s", event)
+	if w.owner != "" && w.owner != s.To && w.refusesSinks == nil {
+		w.owner = s.To
+		w.record("sinks to %s", s.To)
 	}
-	return nil
+	return w.refusesSinks
+}
+
+func (w *world) Workers(context.Context) (*ballastv1.ListWorkersResponse, error) {
+	return &ballastv1.ListWorkersResponse{Workers: w.reports}, nil
 }
 
 func (*world) Close() error { return nil }

@@ -1,29 +1,36 @@
 package clusterplan
 
 import (
+	"cmp"
 	"crypto/x509"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/ballastdb/ballast/internal/pki"
 	"github.com/ballastdb/ballast/internal/tlsauth"
 )
 
-const authorityFolder = "authority"
+const (
+	authorityFolder    = "authority"
+	day                = 24 * time.Hour
+	maxCertificateDays = int(pki.DefaultAuthorityLife / day)
+)
 
-// AuthorityCertificate returns the path of the certificate with which a plan issues new ones.
-func AuthorityCertificate(dir string) string {
-	certificate, _ := pki.Paths(filepath.Join(dir, authorityFolder), "ca")
-	return certificate
+// life returns how long a new certificate lasts.
+func (p Plan) life() time.Duration {
+	return cmp.Or(time.Duration(p.CertificateDays)*day, pki.DefaultLife)
 }
+
+func (w *writer) hasAuthority() bool { return exists(w.path(authorityFolder, "ca.key")) }
 
 // createAuthority makes the certificate authority of a new plan. Later it may be kept offline, and
 // a second one would issue certificates that no member trusts.
 func (w *writer) createAuthority() error {
-	present := exists(w.path(authorityFolder, "ca.key"))
+	present := w.hasAuthority()
 	if !present && (exists(w.path(operatorFolder, "ca.crt")) || exists(w.path(w.Name+"-1", "ca.crt"))) {
 		return nil
 	}
@@ -67,7 +74,7 @@ func (w *writer) certify(folder, file string, role tlsauth.Role, name string, ho
 		return err
 	}
 	identity := tlsauth.Identity{Cluster: w.ClusterID, Role: role, Name: name}
-	pair, err := a.Issue(pki.Request{Identity: identity, Hosts: hosts, Life: pki.DefaultLife}, w.now)
+	pair, err := a.Issue(pki.Request{Identity: identity, Hosts: hosts, Life: w.life()}, w.now)
 	if err != nil {
 		return fmt.Errorf("%s: %w", certificate, err)
 	}
@@ -75,34 +82,59 @@ func (w *writer) certify(folder, file string, role tlsauth.Role, name string, ho
 	return pki.Write(w.path(folder), file, pair)
 }
 
-// renew renews a certificate that is due, with its old key.
+// renew renews a certificate with its old key. It leaves a certificate that would gain at most a
+// day, so that a repeated run changes nothing.
 func (w *writer) renew(trusted, certificate, key string) error {
 	authorities, err := readCertificates(trusted)
 	if err != nil {
 		return err
 	}
-	old, err := readCertificates(certificate)
-	if err != nil || !slices.ContainsFunc(authorities, func(a *x509.Certificate) bool { return pki.Due(old[0], a, w.now) }) {
-		return err
-	}
-	a, err := w.signer(certificate)
+	chain, err := readCertificates(certificate)
 	if err != nil {
 		return err
 	}
-	if foreign := old[0].CheckSignatureFrom(a.Certificate()) != nil; foreign {
+	old := chain[0]
+	due := slices.ContainsFunc(authorities, func(a *x509.Certificate) bool { return pki.Due(old, a, w.now) })
+	gains := slices.ContainsFunc(authorities, func(a *x509.Certificate) bool {
+		return min(a.NotAfter.Sub(old.NotAfter), w.now.Add(w.life()).Sub(old.NotAfter)) > day
+	})
+	if !due && !gains {
+		return nil
+	}
+	a, err := w.signer(certificate)
+	switch foreign := err == nil && old.CheckSignatureFrom(a.Certificate()) != nil; {
+	case foreign && due:
 		w.note("warning: %s expires soon, and the plan's certificate authority did not issue it. Renew it with the authority that did, "+
 			"or finish replacing that authority (docs/operating/certificates.md)", certificate)
 		return nil
+	case foreign:
+		return nil
+	case !due && (err != nil || !w.renewAll):
+		if w.Renewable.IsZero() || old.NotAfter.Before(w.Renewable) {
+			w.Renewable = old.NotAfter
+		}
+		return nil
+	case err != nil:
+		return err
 	}
 	pair, err := pki.Read(certificate, key)
 	if err != nil {
 		return err
 	}
-	if pair, err = a.Renew(pair, pki.DefaultLife, w.now); err != nil {
+	if pair, err = a.Renew(pair, max(w.life(), old.NotAfter.Sub(w.now)), w.now); err != nil {
 		return fmt.Errorf("%s: %w", certificate, err)
 	}
 	w.Changed = true
 	return pki.Replace(certificate, pair)
+}
+
+// NotRenewed returns the warning for a plan that lacks its authority, or "" if none is needed.
+func (r Result) NotRenewed() string {
+	if r.HasAuthority || r.Renewable.IsZero() {
+		return ""
+	}
+	return fmt.Sprintf("warning: no certificate was renewed, and the first expires on %s. "+
+		"Put the folder named authority back into the plan, and repeat this command", r.Renewable.UTC().Format(time.DateOnly))
 }
 
 // addSharedHosts puts names into all members' certificates, and only then into the plan.
@@ -145,7 +177,7 @@ func (w *writer) addNames(member string, hosts []string) error {
 		return err
 	}
 	identity := tlsauth.Identity{Cluster: w.ClusterID, Role: tlsauth.Member, Name: member}
-	request := pki.Request{Identity: identity, Hosts: append(pki.Hosts(old[0]), missing...), Life: pki.DefaultLife}
+	request := pki.Request{Identity: identity, Hosts: append(pki.Hosts(old[0]), missing...), Life: w.life()}
 	if pair.Certificate, err = a.Reissue(request, pair.Key, w.now); err != nil {
 		return fmt.Errorf("%s: %w", certificate, err)
 	}

@@ -75,3 +75,49 @@ func TestASharedHostThatCannotBeIssuedChangesNothing(t *testing.T) {
 		}
 	}
 }
+
+func TestARunRenewsWhatIsMoreThanADayOld(t *testing.T) {
+	o := three(t.TempDir())
+	o.Workers, o.Renew = Workers{"topup": {Target: "https://shop.example"}}, true
+	// run wants every certificate to have so many days left.
+	run := func(after time.Duration, changed bool, days int) Result {
+		t.Helper()
+		o.Now = o.Now.Add(after)
+		r, err := Write(o)
+		must(t, err)
+		for _, name := range []string{"operator/operator.crt", "acme-1/member.crt", "acme-1/workers/worker.crt"} {
+			chain, err := readCertificates(filepath.Join(o.Out, name))
+			must(t, err)
+			if left := chain[0].NotAfter.Sub(o.Now).Round(day); r.Changed != changed || left != time.Duration(days)*day {
+				t.Errorf("%s has %v left, want %d days; changed: %v", name, left, days, r.Changed)
+			}
+		}
+		return r
+	}
+	run(0, true, 365)
+	run(23*time.Hour, false, 364)
+	run(2*time.Hour, true, 365)
+	o.CertificateDays = 1000
+	run(0, true, 1000)
+	o.CertificateDays = 0
+	run(2*day, true, 1000)
+	must(t, os.RemoveAll(filepath.Join(o.Out, authorityFolder)))
+	if warning := run(2*day, false, 998).NotRenewed(); !strings.Contains(warning, o.Now.Add(998*day).UTC().Format(time.DateOnly)) {
+		t.Errorf("without the authority, the warning is %q", warning)
+	}
+	o.CertificateDays = maxCertificateDays + 1
+	_, err := Write(o)
+	wantError(t, err, "1 to 3650 days")
+}
+
+func TestNoTwoHostsShareAName(t *testing.T) {
+	out, long := t.TempDir(), strings.Repeat("Long.", 20)+"example"
+	replan(t, out, Workers{"topup": {Target: "https://shop.example", Hosts: []string{"db", "db-2", long}}}, "a")
+	must(t, os.WriteFile(filepath.Join(out, sharedFile), []byte("withdrawn_certificates = 'worker/bank-at-db'"), 0o600))
+	replan(t, out, nil, "a")
+	for host, want := range map[string]string{"db": "bank-at-db-3", "db-2": "bank-at-db-2", long: "bank-"} {
+		if id, _ := identityIn(filepath.Join(out, "bank-at-"+host, "workers/worker.crt")); !strings.HasPrefix(id.Name, want) {
+			t.Errorf("%s has the name %q", host, id.Name)
+		}
+	}
+}

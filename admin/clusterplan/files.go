@@ -35,6 +35,12 @@ func (w *writer) putOnce(name, content string, mode fs.FileMode) error {
 	return w.put(name, content, mode)
 }
 
+// remove deletes a file or a folder of the plan, if it exists.
+func (w *writer) remove(name string) error {
+	w.Changed = w.Changed || exists(w.path(name))
+	return os.RemoveAll(w.path(name))
+}
+
 func (w *writer) putJSON(name string, value any) error {
 	data, err := json.MarshalIndent(value, "", "  ")
 	if err != nil {

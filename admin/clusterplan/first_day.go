@@ -97,7 +97,7 @@ func (f *Former) histories(ctx context.Context) ([]archive.History, error) {
 	s, err := store.Open(settings.Target, func(name string) (string, bool) {
 		value, set := settings.Env[name]
 		if settings.Files[value] != nil { // such as AWS_CA_BUNDLE
-			value = filepath.Join(f.Dir, f.plan.folderOf(hostsOf(f.workers, Archive, f.plan.Hosts)[0]), "workers", Archive, value)
+			value = filepath.Join(f.Dir, f.plan.folderOf(hostsOf(f.workers, Archive, f.plan.Hosts)[0]), WorkersFolder, Archive, value)
 		}
 		return value, set
 	})

@@ -1,23 +1,16 @@
 package clusterplan
 
 import (
-	"cmp"
-	"crypto/rand"
-	"encoding/base64"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"uuid"
 
-	"github.com/ballastdb/ballast/internal/workerkind"
-	"github.com/ballastdb/ballast/workers/webhook"
 	"github.com/ballastdb/ballast/workers/workersfile"
 )
 
@@ -30,6 +23,8 @@ type Folder struct {
 	// Peers is the key peers of the member, whose name is Name. Empty: the host has only workers.
 	Peers   string         `json:"peers,omitempty"`
 	Workers []PlacedWorker `json:"workers,omitempty"`
+	// HostCertificate means that the workers share one certificate.
+	HostCertificate bool `json:"host_certificate,omitempty"`
 	// Files are the member's files in FilesFolder.
 	Files []string `json:"files,omitempty"`
 	// SharedKeys were copied into the member's configuration. The list shows a later deletion.
@@ -51,25 +46,7 @@ func (id *ClusterID) UnmarshalBinary(b []byte) error {
 	return err
 }
 
-// PlacedWorker is a worker on one host. Its files are in workers/NAME.
-type PlacedWorker struct {
-	Name string `json:"name"`
-	// Files go into its working directory.
-	Files []string `json:"files"`
-	// Writes is the archive's folder, if it uses one.
-	Writes string `json:"writes,omitempty"`
-}
-
-const (
-	// EnvironmentFile is the file of a worker that systemd reads.
-	EnvironmentFile = "env"
-	secretFile      = "secret"
-	folderFile      = "host.json"
-	// archivePort has the archiver's metrics.
-	archivePort = "7451"
-)
-
-var certificateFiles = []string{"ca.crt", "worker.crt", "worker.key"}
+const folderFile = "host.json"
 
 // ReadFolder returns the description of a host's folder.
 func ReadFolder(dir string) (f Folder, err error) {
@@ -110,12 +87,13 @@ func (w *writer) folders(workers Workers) error {
 				return err
 			}
 		}
-		if !w.InPlace {
-			if err := w.installable(&f, workers); err != nil {
-				return err
-			}
+		if err := w.installable(&f, workers); err != nil {
+			return err
 		}
 		w.Folders = append(w.Folders, f)
+	}
+	if w.InPlace {
+		return w.writeRunScript()
 	}
 	return w.retireFolders()
 }
@@ -145,88 +123,13 @@ func (w *writer) allHosts(workers Workers) ([]string, error) {
 
 // installable adds a host's workers to its folder, and what ballast cluster install needs.
 func (w *writer) installable(f *Folder, workers Workers) error {
+	if err := w.workers(f, workers); err != nil || w.InPlace {
+		return err
+	}
 	if f.Peers != "" {
 		if err := w.shareFiles(f); err != nil {
 			return err
 		}
 	}
-	for _, k := range workerkind.Kinds {
-		dir := filepath.Join(f.Name, "workers", k.Service)
-		if !slices.Contains(hostsOf(workers, k.Service, w.Hosts), f.Host) {
-			if err := os.RemoveAll(w.path(dir)); err != nil {
-				return err
-			}
-			continue
-		}
-		placed, err := w.worker(dir, cmp.Or(f.listenHost, f.Host), k, workers[k.Service])
-		if err != nil {
-			return err
-		}
-		f.Workers = append(f.Workers, placed)
-	}
 	return errors.Join(w.put(filepath.Join(f.Name, "install.sh"), installScript, 0o755), w.putJSON(filepath.Join(f.Name, folderFile), f))
-}
-
-// worker writes a worker's files for one host. Its certificates have one name on all hosts, because
-// a standby takes over what belongs to that name.
-func (w *writer) worker(dir, host string, k workerkind.Kind, settings Worker) (placed PlacedWorker, err error) {
-	files := map[string][]byte{}
-	maps.Copy(files, settings.Files)
-	if k.Signs {
-		if files[secretFile], err = w.signingSecrets(k); err != nil {
-			return placed, err
-		}
-	}
-	placed = PlacedWorker{Name: k.Service, Files: slices.Concat(certificateFiles, slices.Sorted(maps.Keys(files)))}
-	if k.Service == Archive || k.Service == TrialRestore {
-		placed.Writes = settings.Folder()
-	}
-	files[EnvironmentFile] = w.environment(host, k, settings)
-	for name, content := range files {
-		if err := w.put(filepath.Join(dir, name), string(content), 0o600); err != nil {
-			return placed, err
-		}
-	}
-	return placed, w.certifyWorker(dir, k)
-}
-
-// signingSecrets returns a worker's secrets. The first run makes one; an operator may edit them.
-func (w *writer) signingSecrets(k workerkind.Kind) ([]byte, error) {
-	name := filepath.Join("secrets", k.Service)
-	key := make([]byte, 32)
-	if _, err := rand.Read(key); err != nil {
-		return nil, err
-	}
-	if !exists(w.path(name)) && exists(w.path(formedFile)) {
-		w.note("warning: %s has a new signing secret. Give the secret to your service before you apply the plan, "+
-			"or put the earlier secret back into that file", w.path(name))
-	}
-	if err := w.putOnce(name, "whsec_"+base64.StdEncoding.EncodeToString(key)+"\n", 0o600); err != nil {
-		return nil, err
-	}
-	secrets, err := os.ReadFile(w.path(name))
-	if err != nil {
-		return nil, err
-	}
-	if _, err := webhook.ParseSecrets(string(secrets)); err != nil {
-		return nil, fmt.Errorf("%s: %w", w.path(name), err)
-	}
-	return secrets, nil
-}
-
-func (w *writer) environment(host string, k workerkind.Kind, settings Worker) []byte {
-	flags := []string{k.Flags}
-	if k.Service == Archive {
-		flags = append(flags, "--status-address", net.JoinHostPort(host, archivePort))
-	}
-	env := map[string]string{
-		"TARGET": settings.Target, "RUN_FLAGS": strings.Join(append(flags, strings.Fields(settings.Flags)...), " "),
-		"BALLAST_ENDPOINTS": w.addresses(clientPort), "BALLAST_CA": "ca.crt", "BALLAST_CERT": "worker.crt", "BALLAST_KEY": "worker.key",
-	}
-	maps.Copy(env, settings.Env)
-	text := []byte("# Written by ballast cluster plan. Make changes in the file that its --workers names.\n")
-	for _, name := range slices.Sorted(maps.Keys(env)) {
-		text = fmt.Appendf(text, "%s=%s\n", name, quote(env[name]))
-	}
-	return text
 }

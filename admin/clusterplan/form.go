@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"path/filepath"
 	"slices"
 	"time"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/feature"
 	"github.com/ballastdb/ballast/internal/pki"
 	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -34,6 +36,10 @@ type Former struct {
 	Say func(text string)
 	// SkipWorkers means that Form does not wait for the workers.
 	SkipWorkers bool
+	// Exists means that Form only waits for a cluster, and never forms one.
+	Exists bool
+	// ByHand means that Form also does what ballast cluster apply does after a raise.
+	ByHand bool
 	// Options are further options of the client.
 	Options []client.Option
 
@@ -46,8 +52,10 @@ type Former struct {
 type Cluster struct {
 	ID     string `json:"cluster_id"`
 	Leader string `json:"leader"`
-	// Changed says that this run has formed it.
+	// Changed says that this run has formed it, or has changed the plan.
 	Changed bool `json:"changed"`
+	// InstallAgain says that the hosts' folders have changed.
+	InstallAgain bool `json:"install_again,omitempty"`
 }
 
 // Form forms the cluster unless it exists, and waits until its members vote and its workers run.
@@ -61,17 +69,35 @@ func (f *Former) Form(ctx context.Context) (cluster Cluster, err error) {
 	}
 	defer func() { err = errors.Join(err, f.client.Close()) }()
 	cluster.ID = f.plan.ClusterID.String()
-	if cluster.Changed, err = f.permit(ctx); err != nil {
-		return cluster, err
+	if !f.Exists {
+		if cluster.Changed, err = f.permit(ctx); err != nil {
+			return cluster, err
+		}
 	}
+	var answers []client.MemberStatus
 	err = f.await(ctx, func() (err error) {
-		cluster.Leader, err = leaderOfAll(f.client.Operator().StatusOfAll(ctx))
+		answers = f.client.Operator().StatusOfAll(ctx)
+		cluster.Leader, err = leaderOfAll(answers)
 		return err
 	})
 	if err != nil {
 		return cluster, err
 	}
-	if err := f.record(nil); err != nil || f.SkipWorkers {
+	if err := f.record(nil); err != nil {
+		return cluster, err
+	}
+	raised := slices.ContainsFunc(answers, func(a client.MemberStatus) bool { return a.Status.GetClusterVersion() >= feature.WorkerRole })
+	if f.plan.HostCertificates && !raised && len(f.workers) > 0 {
+		f.Say(fmt.Sprintf("warning: no worker runs, and nothing is archived, because the workers' certificates need cluster version %d. "+
+			"Finish any restore first. Then read the notes on upgrading, and run: ballast cluster apply %s --raise-version",
+			feature.WorkerRole, f.Dir))
+		return cluster, nil
+	}
+	if f.ByHand && raised {
+		cluster.InstallAgain, err = f.afterRaise(ctx)
+		cluster.Changed = cluster.Changed || cluster.InstallAgain
+	}
+	if err != nil || f.SkipWorkers || cluster.InstallAgain {
 		return cluster, err
 	}
 	return cluster, f.awaitWorkers(ctx, f.client.Operator().Workers)
@@ -122,7 +148,7 @@ func (f *Former) permit(ctx context.Context) (granted bool, err error) {
 	if err := f.record(founders); err != nil {
 		return false, err
 	}
-	first := OperatorAddress(f.plan.Hosts[0])
+	first := net.JoinHostPort(f.plan.Hosts[0], f.plan.port(operatorPort))
 	if err := f.client.Operator().Bootstrap(ctx, first); err != nil {
 		return false, fmt.Errorf("%s did not confirm that it is forming the cluster; repeat this command: %w", first, err)
 	}

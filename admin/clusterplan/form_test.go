@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/workerkind"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -49,7 +50,7 @@ func TestFormNeedsAllWorkersAndAWorkingArchive(t *testing.T) {
 				return &ballastv1.ListWorkersResponse{Workers: []*ballastv1.Worker{archiver, topUp}}, nil
 			})
 		}
-		wantError(t, form(""), "runs only on a: see journalctl -u ballast-archive; topup is planned for b and a, but runs nowhere")
+		wantError(t, form(""), "runs only on a: see journalctl -u ballast-workers; topup is planned for b and a, but runs nowhere")
 		archiver.Processes = append(archiver.Processes, &ballastv1.WorkerProcess{Host: "b"})
 		topUp.Processes = []*ballastv1.WorkerProcess{{Host: "a"}, {Host: "b", Problem: "status 503"}}
 		wantError(t, form("permission denied"), "archive fails on a: permission denied")
@@ -57,11 +58,14 @@ func TestFormNeedsAllWorkersAndAWorkingArchive(t *testing.T) {
 		if said != "warning: topup fails on b: status 503" {
 			t.Errorf("it said %q", said)
 		}
+		must(t, form(workerkind.StoppedProblem(Archive)))
+		topUp.Processes[1].Problem = workerkind.EndedProblem("no such file")
+		wantError(t, form(""), "topup fails on b: ended")
 	})
 }
 
 func TestAFolderThatTheArchiverCannotWriteGetsItsCommand(t *testing.T) {
 	f := Former{plan: Plan{Hosts: []string{"a"}}, workers: Workers{Archive: {Target: "/srv/archive"}}}
 	_, err := f.checkWorkers([]*ballastv1.Worker{{Kind: "archiver", Processes: []*ballastv1.WorkerProcess{{Problem: "permission denied"}}}})
-	wantError(t, err, "chown ballast-archive: /srv/archive")
+	wantError(t, err, "install -d -o ballast-archive /srv/archive")
 }

@@ -40,8 +40,9 @@ func (f *Former) awaitWorkers(ctx context.Context, list func(context.Context) (*
 	})
 }
 
-// checkWorkers returns an error unless each planned worker has a process for each of its hosts, and
-// the archive is written. Other problems are warnings, because a receiver may be deployed later.
+// checkWorkers returns an error unless each planned section runs or was stopped on each of its
+// hosts, and the archive is written. Other problems are warnings, because a receiver may be
+// deployed later.
 func (f *Former) checkWorkers(reported []*ballastv1.Worker) (warnings []string, err error) {
 	var faults []string
 	for _, k := range workerkind.Kinds {
@@ -55,9 +56,13 @@ func (f *Former) checkWorkers(reported []*ballastv1.Worker) (warnings []string, 
 			text := fmt.Sprintf("%s fails on %s: %s", k.Service, p.GetHost(), p.GetProblem())
 			switch {
 			case p.GetProblem() == "":
-			case k.Service == Archive && f.workers[Archive].Folder() != "":
-				faults = append(faults, text+". If the folder has another owner, run there: chown ballast-archive: "+f.workers[Archive].Target)
-			case k.Service == Archive:
+			case workerkind.IsStopped(p.GetProblem()):
+				warnings = append(warnings, fmt.Sprintf("%s is stopped on %s. To start it, run there: ballast workers start %[1]s",
+					k.Service, p.GetHost()))
+			case k.Service == Archive && f.workers[Archive].Folder() != "" && !f.plan.InPlace:
+				faults = append(faults, text+". If the folder is missing or has another owner, run there: "+
+					"install -d -o ballast-archive "+f.workers[Archive].Target+" && systemctl restart ballast-workers")
+			case k.Service == Archive, workerkind.HasEnded(p.GetProblem()):
 				faults = append(faults, text)
 			default:
 				warnings = append(warnings, text)
@@ -68,8 +73,8 @@ func (f *Former) checkWorkers(reported []*ballastv1.Worker) (warnings []string, 
 			if len(running) > 0 {
 				where = "only on " + strings.Join(running, " and ")
 			}
-			faults = append(faults, fmt.Sprintf("%s is planned for %s, but runs %s: see journalctl -u ballast-%[1]s",
-				k.Service, strings.Join(hosts, " and "), where))
+			faults = append(faults, fmt.Sprintf("%s is planned for %s, but runs %s: see %s",
+				k.Service, strings.Join(hosts, " and "), where, f.plan.workersLog()))
 		}
 	}
 	if len(faults) > 0 {

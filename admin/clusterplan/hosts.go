@@ -17,6 +17,10 @@ type FormerHost struct {
 	Successor string `json:"successor,omitempty"`
 	// Stopped means that ballast cluster apply has stopped the host's services.
 	Stopped bool `json:"stopped,omitempty"`
+	// Removed means that ballast cluster apply has begun to remove the host's member, whose
+	// certificate must then be withdrawn. A member that a restore has left behind keeps its
+	// certificate, because it stops writing only if it can reach the restored cluster.
+	Removed bool `json:"removed,omitempty"`
 }
 
 // canonical returns the same text for all spellings of a host.
@@ -40,13 +44,13 @@ func (p Plan) MemberName(number int) string { return fmt.Sprintf("%s-%d", p.Name
 // OperatorAddress returns the address at which ballast members finds the member on a host.
 func OperatorAddress(host string) string { return net.JoinHostPort(host, operatorPort) }
 
-// ClientAddress returns the address at which callers find the member on a host.
-func ClientAddress(host string) string { return net.JoinHostPort(host, clientPort) }
+// ClientAddresses returns the addresses at which callers find the members.
+func (p Plan) ClientAddresses() []string { return strings.Split(p.addresses(clientPort), ",") }
 
 // setHosts gives the plan these hosts, and returns the hosts that have left. A new host takes the
 // position of one that leaves, so that no other host's workers move. If more hosts leave than come,
 // the pairs would be a guess, and no host has a successor.
-func (p *Plan) setHosts(hosts []string) (left []FormerHost) {
+func (p *Plan) setHosts(hosts []string, isWithdrawn func(member string) bool) (left []FormerHost) {
 	added := slices.DeleteFunc(slices.Clone(hosts), in(p.Hosts...))
 	paired := len(hosts) >= len(p.Hosts)
 	before, numbers := p.Hosts, p.Numbers
@@ -59,10 +63,13 @@ func (p *Plan) setHosts(hosts []string) (left []FormerHost) {
 	}
 	p.Hosts, p.Numbers = nil, nil
 	add := func(host string) {
-		// A host that returns gets its old folder, so a mistake in --hosts can be undone.
+		// A host that returns gets its old folder, so a mistake in --hosts can be undone. If its
+		// certificate is withdrawn, it needs a new name.
 		entry := FormerHost{Host: host, Number: highest + 1}
 		if i := p.formerIndex(host); i >= 0 {
-			entry = p.Former[i]
+			if !isWithdrawn(p.MemberName(p.Former[i].Number)) {
+				entry = p.Former[i]
+			}
 			p.Former = slices.Delete(p.Former, i, i+1)
 		}
 		highest = max(highest, entry.Number)

@@ -9,13 +9,14 @@
 //	OUT/secrets/      the workers' settings, and the secrets with which they sign
 //	OUT/NAME-I/       ballastd.toml, ca.crt, member.crt, member.key, host.json, install.sh, workers/
 //
-// A second run adds missing files, renews old certificates, and follows changes of the workers. It
+// A second run adds missing files, renews certificates, and follows changes of the workers. It
 // never replaces a signing secret, an operator's own setting, or a key that is not withdrawn. Hosts
 // can be added, replaced and left out, and shared hosts can be added. If an interruption left a key
 // without its certificate, the next run names the file.
 package clusterplan
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -37,6 +38,8 @@ const (
 	memberPort   = "7411"
 	operatorPort = "7421"
 	httpPort     = "7431"
+	// archivePort has the archiver's metrics.
+	archivePort = "7451"
 )
 
 // Port is a port at which the members must reach each other.
@@ -65,6 +68,15 @@ type Options struct {
 	// InPlace runs the members in their folders below Out, without the package. Use it to try a
 	// plan on one machine.
 	InPlace bool
+	// Port moves all ports of a new plan with InPlace, as Plan.Port says.
+	Port int
+	// Renew also renews the certificates that are not about to expire, if the plan has its
+	// certificate authority.
+	Renew bool
+	// CertificateDays sets how long certificates last from now on.
+	CertificateDays int
+	// HostCertificates sets Plan.HostCertificates, for good.
+	HostCertificates bool
 	// Workers replace the plan's workers. nil: those stay as they are.
 	Workers Workers
 	// Now is the time for which certificates are made.
@@ -73,6 +85,8 @@ type Options struct {
 	Retire, BehindNAT []string
 	// Stopped is a former host whose services were stopped.
 	Stopped string
+	// Removed is the name of a former host's member that is being removed from the cluster.
+	Removed string
 
 	// repeated means that no name was given, so the existing plan is meant, whatever its hosts.
 	repeated bool
@@ -92,9 +106,17 @@ type Plan struct {
 	Former  []FormerHost `json:"former_hosts,omitempty"`
 	// BehindNAT has the hosts that are reached at an address which none of their interfaces has.
 	BehindNAT []string `json:"behind_nat,omitempty"`
-	// Holders has the workers' identities, as ROLE/NAME, that each folder has ever had.
-	Holders map[string][]string `json:"worker_certificates"`
-	// Retired has the workers' identities that are withdrawn because a former host had them.
+	// Port is the base of all ports: clients use the next one. Zero: 7400.
+	Port int `json:"port,omitempty"`
+	// CertificateDays is how long certificates last. Zero: a year.
+	CertificateDays int `json:"certificate_days,omitempty"`
+	// HostCertificates means that each host's workers share one certificate with the role worker.
+	// A plan of 0.14.0 keeps one identity for each section until its cluster knows that role.
+	HostCertificates bool `json:"host_certificates,omitempty"`
+	// Issued has the workers' identities, as ROLE/NAME, that each folder has ever had. A dead host
+	// keeps its certificate even if its folder is deleted.
+	Issued map[string][]string `json:"worker_certificates"`
+	// Retired has the identities that the plan itself has withdrawn.
 	Retired []string `json:"retired_certificates,omitempty"`
 }
 
@@ -111,8 +133,15 @@ type Result struct {
 	Notes []string `json:"notes,omitempty"`
 	// Exposed has the workers' identities that are still valid on hosts outside the plan, by the
 	// names of those hosts' folders.
-	Exposed     map[string][]string `json:"-"`
-	Successions []Succession        `json:"-"`
+	Exposed map[string][]string `json:"-"`
+	// OfSections has the identities of sections that are still valid.
+	OfSections []string `json:"-"`
+	// Successions have the owners that the planned sinks must get.
+	Successions []Succession `json:"-"`
+	// Renewable is the first end of the certificates that Options.Renew would extend, or zero.
+	Renewable time.Time `json:"-"`
+	// HasAuthority means that the plan can issue certificates.
+	HasAuthority bool `json:"-"`
 }
 
 const planFile = "plan.json"
@@ -123,6 +152,8 @@ type writer struct {
 	out    string
 	now    time.Time
 	shared *configuration
+	// renewAll is Options.Renew.
+	renewAll bool
 }
 
 func (w *writer) note(format string, args ...any) {
@@ -141,7 +172,7 @@ func Write(o Options) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	w := &writer{out: out, now: o.Now}
+	w := &writer{out: out, now: o.Now, renewAll: o.Renew}
 	if w.Plan, err = o.plan(); err != nil {
 		return Result{}, err
 	}
@@ -154,12 +185,7 @@ func Write(o Options) (Result, error) {
 				former.Host, strings.Join(w.Hosts, ","))
 		}
 	}
-	w.recordHolders()
-	w.Left, w.BehindNAT = w.setHosts(o.Hosts), append(w.BehindNAT, o.BehindNAT...)
-	if i := w.formerIndex(o.Stopped); i >= 0 {
-		w.Former[i].Stopped = true
-	}
-	if err := w.retire(o.Retire); err != nil {
+	if err := w.change(o); err != nil {
 		return Result{}, err
 	}
 	w.warnOfUnknownWithdrawals()
@@ -171,6 +197,9 @@ func Write(o Options) (Result, error) {
 	}
 	if workers, err = w.place(workers); err != nil {
 		return Result{}, err
+	}
+	if err := workers.CheckEnv(); err != nil {
+		return Result{}, fmt.Errorf("%w. Correct workers.toml, and give it to ballast cluster plan --workers", err)
 	}
 	if err := w.put(sharedFile, w.shared.text, 0o644); err != nil {
 		return Result{}, err
@@ -198,10 +227,31 @@ func Write(o Options) (Result, error) {
 	if err := w.addSharedHosts(o.SharedHosts); err != nil {
 		return Result{}, err
 	}
-	w.recordHolders()
-	w.Exposed, w.Successions = w.exposed(), w.successions()
+	w.findValid()
+	w.Successions, w.HasAuthority = w.successions(), w.hasAuthority()
 	err = w.putJSON(planFile, w.Plan)
 	return w.Result, err
+}
+
+// change makes the changes of plan.json that the options ask for.
+func (w *writer) change(o Options) error {
+	if w.Issued == nil {
+		w.Issued = map[string][]string{}
+	}
+	w.Left = w.setHosts(o.Hosts, func(member string) bool { return w.isWithdrawn("member/" + member) })
+	w.BehindNAT = append(w.BehindNAT, o.BehindNAT...)
+	w.CertificateDays = cmp.Or(o.CertificateDays, w.CertificateDays)
+	for i, former := range w.Former {
+		w.Former[i].Stopped = former.Stopped || in(o.Stopped)(former.Host)
+		w.Former[i].Removed = former.Removed || o.Removed == w.MemberName(former.Number)
+	}
+	if o.HostCertificates && !w.HostCertificates {
+		if _, err := w.signer("the workers' certificates"); err != nil {
+			return err
+		}
+		w.HostCertificates = true
+	}
+	return w.retire(o.Retire)
 }
 
 // Read returns the plan in a directory.
@@ -227,6 +277,12 @@ var ErrNoPlan = errors.New("there is no plan")
 // inherit takes what is not given from the existing plan.
 func (o *Options) inherit() error {
 	p, err := Read(o.Out)
+	if errors.Is(err, fs.ErrNotExist) && o.InPlace {
+		o.Name = cmp.Or(o.Name, "node")
+		if o.Hosts == nil {
+			o.Hosts = loopbackHosts
+		}
+	}
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && (o.Name == "" || o.Hosts == nil):
 		return fmt.Errorf("%w in %s: ballast cluster plan makes a new one, and needs --name and --hosts", ErrNoPlan, o.Out)
@@ -239,7 +295,7 @@ func (o *Options) inherit() error {
 	if o.Hosts == nil {
 		o.Hosts = p.Hosts
 	}
-	o.InPlace = o.InPlace || p.InPlace
+	o.InPlace, o.Port = o.InPlace || p.InPlace, cmp.Or(o.Port, p.Port)
 	return err
 }
 
@@ -264,10 +320,10 @@ func (o Options) check() error {
 		return fmt.Errorf("hosts: want 1 to 9, found %d. A cluster of three hosts survives the loss of one. "+
 			"You can leave out hosts that are gone", len(o.Hosts))
 	}
-	if o.InPlace && len(o.Workers) > 0 {
-		return errors.New("workers need systemd, so they cannot be planned with --in-place")
+	if o.CertificateDays < 0 || o.CertificateDays > maxCertificateDays {
+		return fmt.Errorf("certificates can last 1 to %d days, which is the life of a certificate authority", maxCertificateDays)
 	}
-	return nil
+	return o.checkInPlace()
 }
 
 // plan returns a new plan without hosts, or that of an earlier run, which must be for the same
@@ -281,9 +337,13 @@ func (o Options) plan() (Plan, error) {
 	case errors.Is(err, fs.ErrNotExist):
 		return Plan{
 			ClusterID: uuid.New(), Name: o.Name, InPlace: o.InPlace, SharedHosts: o.SharedHosts, PlannedAt: o.Now.UTC().Truncate(time.Second),
+			Port: o.Port, HostCertificates: true,
 		}, nil
 	case err != nil:
 		return p, err
+	case cmp.Or(p.Port, defaultPort) != cmp.Or(o.Port, defaultPort):
+		return p, fmt.Errorf("%s has the port %d, which cannot change: leave out --port, or name another directory",
+			path, cmp.Or(p.Port, defaultPort))
 	case p.Name != o.Name || !o.repeated && !slices.ContainsFunc(o.Hosts, in(p.Hosts...)) || p.InPlace != o.InPlace:
 		return p, fmt.Errorf("%s is the plan of %s on %q, but you asked for %s on %q: name another directory. To change the existing plan, "+
 			"leave out --name and --in-place", path, p.Name, p.Hosts, o.Name, o.Hosts)
@@ -295,7 +355,7 @@ func (o Options) plan() (Plan, error) {
 func (p Plan) addresses(port string) string {
 	var all []string
 	for _, host := range p.Hosts {
-		all = append(all, net.JoinHostPort(host, port))
+		all = append(all, net.JoinHostPort(host, p.port(port)))
 	}
 	return strings.Join(all, ",")
 }
@@ -304,7 +364,7 @@ func (w *writer) member(f *Folder) error {
 	if err := w.certify(f.Name, "member", tlsauth.Member, f.Name, append([]string{f.Host}, w.SharedHosts...)); err != nil {
 		return err
 	}
-	at := func(port string) string { return net.JoinHostPort(f.Host, port) }
+	at := func(port string) string { return net.JoinHostPort(f.Host, w.port(port)) }
 	data, tls := "/var/lib/ballast/data", "/etc/ballast/tls"
 	readme := fmt.Sprintf(memberReadme, f.Name, f.Host, w.ClusterID)
 	if w.InPlace {

@@ -4,6 +4,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -106,4 +107,24 @@ func files(t *testing.T, dir string) map[string]string {
 		t.Fatal(err)
 	}
 	return all
+}
+
+func TestOnlyAPlanInPlaceHasAPort(t *testing.T) {
+	o := Options{Out: t.TempDir(), Now: time.Now(), InPlace: true, Port: 9000, Workers: Workers{Archive: {Target: "/srv/archive"}}}
+	_, err := Write(o)
+	must(t, err)
+	for name, content := range files(t, o.Out) {
+		if regexp.MustCompile(`:74\d1`).MatchString(content) && name != sharedFile {
+			t.Errorf("%s has a usual port", name)
+		}
+	}
+	for want, wrong := range map[string]Options{
+		"has the port 9000":          {Out: o.Out, Port: 9100},
+		"only on the members' hosts": {Out: o.Out, Workers: Workers{"topup": {Target: "https://shop.example", Hosts: []string{"a"}}}},
+		"want 1 to":                  {Out: t.TempDir(), InPlace: true, Port: 65500},
+		"only a plan with":           {Out: t.TempDir(), Name: "bank", Hosts: []string{"a"}, Port: 9000},
+	} {
+		_, err := Write(wrong)
+		wantError(t, err, want)
+	}
 }

@@ -39,7 +39,7 @@ func (p Plan) Recovery(dir string) (r Recovery, err error) {
 		if filepath.IsAbs(file) {
 			return file
 		}
-		return filepath.Join(dir, p.folderOf(hostsOf(workers, worker, p.Hosts)[0]), "workers", worker, file)
+		return filepath.Join(dir, p.folderOf(hostsOf(workers, worker, p.Hosts)[0]), WorkersFolder, worker, file)
 	}
 	topUp, postgres := workerkind.Of(workerkind.TopUp).Service, workerkind.Of(workerkind.Postgres).Service
 	r.Env = map[string]string{}
@@ -62,7 +62,7 @@ func (p Plan) Recovery(dir string) (r Recovery, err error) {
 		r.Database = strings.ReplaceAll(r.Database, "="+file, "="+path(postgres, file))
 	}
 	if w, planned := workers[topUp]; planned {
-		r.Processor = map[string]string{"processor": w.Target, "secret-file": path(topUp, secretFile)}
+		r.Processor = map[string]string{"processor": w.Target, "secret-file": path(topUp, SecretFile)}
 		if strings.Contains(w.Flags, "--allow-http") {
 			r.Processor["allow-http"] = "true"
 		}

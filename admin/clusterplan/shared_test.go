@@ -87,7 +87,7 @@ func TestAHostWithANameListensOnAllInterfaces(t *testing.T) {
 	replan(t, out, Workers{Archive: {Target: "/srv/archive"}}, "a.test", "10.0.0.2")
 	wantValue(t, out, "bank-1", "listen_host", "0.0.0.0")
 	wantValue(t, out, "bank-2", "listen_host", "")
-	if env := files(t, out)["bank-1/workers/archive/env"]; !strings.Contains(env, "0.0.0.0:7451") {
+	if env := files(t, out)["bank-1/workers/workers.toml"]; !strings.Contains(env, "0.0.0.0:7451") {
 		t.Errorf("the archiver has %s", env)
 	}
 }
@@ -178,8 +178,8 @@ func TestALostSharedFileIsRebuilt(t *testing.T) {
 func TestAWithdrawnWorkerGetsANewNameAndKey(t *testing.T) {
 	out := t.TempDir()
 	replan(t, out, Workers{"topup": {Target: "https://shop.example"}}, "a")
-	const worker = "bank-1/workers/topup/worker"
-	for _, step := range [][2]string{{"writer/topup", "topup-2"}, {"writer/topup,writer/topup-2,member/bank-1", "topup-3"}} {
+	const worker = "bank-1/workers/worker"
+	for _, step := range [][2]string{{"worker/bank-1", "bank-1-2"}, {"worker/bank-1,worker/bank-1-2,member/bank-1", "bank-1-3"}} {
 		oldKey := files(t, out)[worker+".key"]
 		must(t, os.WriteFile(filepath.Join(out, sharedFile), []byte(assignment(WithdrawnKey, step[0])), 0o600))
 		replan(t, out, nil, "a")

@@ -1,6 +1,7 @@
 package clusterplan
 
 import (
+	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -11,7 +12,6 @@ import (
 	"uuid"
 
 	"github.com/ballastdb/ballast/internal/pki"
-	"github.com/ballastdb/ballast/internal/tlsauth"
 	"github.com/ballastdb/ballast/workers/workersfile"
 )
 
@@ -47,23 +47,33 @@ func wantError(t *testing.T, err error, text string) {
 	}
 }
 
-func TestEachWorkerHasTwoHostsAndItsOwnCredentials(t *testing.T) {
+func TestEachHostHasOneCertificateAndOnlyItsOwnSections(t *testing.T) {
 	out := t.TempDir()
 	var got []string
 	for _, f := range planWith(t, out, allWorkers).Folders {
+		dir := filepath.Join(out, f.Name, WorkersFolder)
+		id, _ := identityIn(filepath.Join(dir, "worker.crt"))
+		got = append(got, id.Path())
 		for _, w := range f.Workers {
-			list, err := readCertificates(filepath.Join(out, f.Name, "workers", w.Name, "worker.crt"))
-			must(t, err)
-			id, err := tlsauth.FromCertificate(list[0])
-			must(t, err)
-			got = append(got, f.Name+id.URI().Path)
+			got = append(got, w.Name)
+		}
+		own := fmt.Sprint(files(t, dir))
+		for section, secret := range map[string]string{"postgres": "PGPASSWORD", "webhook": "/events", "topup": files(t, out)["secrets/topup"]} {
+			if strings.Contains(own, secret) != f.Has(section) {
+				t.Errorf("%s has the section %s: %v, but not so its secret", f.Name, section, f.Has(section))
+			}
+		}
+		if strings.Contains(own, "elsewhere = true") != (f.Name == "acme-1") {
+			t.Errorf("the trial restore would run on the wrong hosts: %s", f.Name)
 		}
 	}
-	want := strings.Fields(`acme-1/archiver/archive acme-1/reader/webhook acme-1/writer/topup
-		acme-2/archiver/archive acme-2/archiver/trial-restore acme-2/writer/topup acme-2/reader/postgres
-		acme-3/archiver/trial-restore acme-3/reader/webhook acme-3/reader/postgres`)
+	want := strings.Fields(`worker/acme-1 archive webhook topup   worker/acme-2 archive trial-restore topup postgres
+		worker/acme-3 trial-restore webhook postgres`)
 	if !slices.Equal(got, want) {
 		t.Errorf("planned %q", got)
+	}
+	if keys := strings.Count(fmt.Sprint(files(t, out)), "BEGIN PRIVATE KEY"); keys != 8 {
+		t.Errorf("the plan has %d certificates with a key, want 8", keys)
 	}
 	before := files(t, out)
 	for name, content := range before {
@@ -91,7 +101,7 @@ func TestAHostWithoutAMemberGetsAndLosesAWorker(t *testing.T) {
 		planWith(t, out, text)
 		f, err := ReadFolder(filepath.Join(out, "acme-at-big"))
 		must(t, err)
-		if f.Peers != "" || len(f.Workers) != 1-i || exists(filepath.Join(out, f.Name, "workers/trial-restore")) != (i == 0) {
+		if f.Peers != "" || len(f.Workers) != 1-i || exists(filepath.Join(out, f.Name, WorkersFolder)) != (i == 0) {
 			t.Errorf("%q: %+v", text, f)
 		}
 	}

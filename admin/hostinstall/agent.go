@@ -14,13 +14,12 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/internal/durable"
-	"github.com/ballastdb/ballast/internal/pki"
 	"github.com/ballastdb/ballast/internal/wait"
 )
 
 const (
 	// Greeting is the agent's first line. The number rises if older programs would misread a call.
-	Greeting = "ballast agent 2\n"
+	Greeting = "ballast agent 3\n"
 	// MaxSilence is how long an agent keeps its host locked without a call of Clock.
 	MaxSilence = 2 * time.Minute
 	// MemberUnit is the member's unit.
@@ -147,27 +146,21 @@ func (a *Agent) Stamp(revision string, _ *None) error {
 	return durable.WriteFile(a.at(revisionFile), []byte(revision), 0o600)
 }
 
-// Update is a folder to install, and the units to restart.
-type Update struct {
-	Source  Source
-	Restart []string
-}
-
 // Install installs a folder.
 func (a *Agent) Install(u Update, _ *None) error {
-	_, err := Install(a.ctx, reached{a.system}, a.root, u.Source, u.Restart...)
+	_, err := Install(a.ctx, reached{a.system}, a.root, u)
 	return err
 }
 
-// Amend installs some files of the source's first unit. A running worker that gets a new name is
+// Amend installs some files of the source's first unit. Running workers that get a new name are
 // restarted, because a process keeps the name in its first certificate.
 func (a *Agent) Amend(s Source, _ *None) error {
 	u := s.units()[0]
-	before := a.nameOfWorker(u)
+	before := a.namesOfWorkers(u)
 	if err := amend(a.ctx, reached{a.system}, a.root, s); err != nil {
 		return err
 	}
-	if a.nameOfWorker(u) != before {
+	if a.namesOfWorkers(u) != before {
 		_, err := a.run("systemctl", "try-restart", "--no-block", u.name) // a withdrawal must not wait for a slow worker
 		return err
 	}
@@ -175,14 +168,14 @@ func (a *Agent) Amend(s Source, _ *None) error {
 	return nil
 }
 
-// nameOfWorker returns the name in a worker's installed certificate. It is empty if there is none.
-func (a *Agent) nameOfWorker(u unit) string {
-	pem, _ := os.ReadFile(a.at(filepath.Join(u.dir, "worker.crt")))
-	chain, err := pki.ParseCertificates(pem)
-	if err != nil || len(chain) == 0 {
-		return ""
+// namesOfWorkers returns the names in the workers' installed certificates.
+func (a *Agent) namesOfWorkers(u unit) (names string) {
+	for _, f := range u.files {
+		if f.isWorkerCertificate() {
+			names += namesIn([]byte(textOf(a.at(f.path))))
+		}
 	}
-	return fmt.Sprint(chain[0].URIs)
+	return names
 }
 
 // Retire stops the workers and the member of a host that has left the cluster. Its data stays.

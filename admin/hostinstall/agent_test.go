@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"os"
 	"os/exec"
@@ -53,10 +54,10 @@ func TestOnlyAnAgentAcceptsAnAddressBehindNAT(t *testing.T) {
 }
 
 func TestAHostWithoutDataAndKeysIsBlank(t *testing.T) {
-	for _, left := range []string{"", memberKey, "/etc/ballast-webhook/worker.key", memberData + "/identity"} {
+	for _, left := range []string{"", memberKey, "/etc/ballast-workers/worker.key", memberData + "/identity"} {
 		h := newHost(t)
 		must(t, h.agent().Stamp("earlier", nil))
-		must(t, errors.Join(os.RemoveAll(h.root+"/etc/ballast/tls"), os.RemoveAll(h.root+"/etc/ballast-webhook")))
+		must(t, errors.Join(os.RemoveAll(h.root+"/etc/ballast/tls"), os.RemoveAll(h.root+"/etc/ballast-workers")))
 		h.plan = t.TempDir()
 		h.replan(nil)
 		if left != "" {
@@ -69,7 +70,7 @@ func TestAHostWithoutDataAndKeysIsBlank(t *testing.T) {
 		if f := h.survey(); f.Revision != "" || f.Refusal != "" {
 			t.Errorf("%+v", f)
 		}
-		h.install("n-1", "{ballast-webhook removed}")
+		h.install("n-1", "{ballast-workers removed}")
 		h.install("n-1", "[{ballastd unchanged}]")
 	}
 }
@@ -121,10 +122,10 @@ func TestAnAmendmentRestartsOnlyAWorkerWithANewName(t *testing.T) {
 		source := h.source("n-1")
 		source.Folder.Peers = ""
 		must(t, h.agent().Amend(source, nil))
-		if h.active[memberUnit] != "active" || h.active["ballast-webhook"] != want {
+		if h.active[memberUnit] != "active" || h.active["ballast-workers"] != want {
 			t.Errorf("the units are %v, but the worker should be %s", h.active, want)
 		}
-		must(t, os.WriteFile(h.plan+"/members.toml", []byte("withdrawn_certificates = 'reader/webhook'"), 0o600))
+		must(t, os.WriteFile(h.plan+"/members.toml", []byte("withdrawn_certificates = 'worker/n-1'"), 0o600))
 		h.replan(nil)
 	}
 }
@@ -139,21 +140,22 @@ func TestNoWithdrawalIsAddedToAnInvalidFile(t *testing.T) {
 	}
 }
 
-func TestASurveyNamesTheFilesThatWouldBeDeleted(t *testing.T) {
+func TestASurveyNamesWhatChangesInEachSection(t *testing.T) {
 	h := newHost(t)
+	want := func(want string) {
+		t.Helper()
+		if got := fmt.Sprint(h.survey().Sections); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
 	h.replan(clusterplan.Workers{"webhook": {Target: "https://a.example", Files: map[string][]byte{"ca.pem": []byte("x")}}})
-	h.install("n-1", "{ballast-webhook restarted}")
-	if f := h.survey(); len(f.Unneeded) > 0 {
-		t.Errorf("with the same plan: %v", f.Unneeded)
-	}
-	h.replan(clusterplan.Workers{"webhook": {Target: "https://a.example"}})
-	if f := h.survey(); !slices.Equal(f.Unneeded["ballast-webhook"], []string{"ca.pem"}) {
-		t.Errorf("without the file: %v", f.Unneeded)
-	}
-	h.replan(clusterplan.Workers{})
-	if f := h.survey(); !slices.Contains(f.Unneeded["ballast-webhook"], "secret") {
-		t.Errorf("without the worker: %v", f.Unneeded)
-	}
+	h.install("n-1", "{ballast-workers restarted}")
+	want("[{webhook false false []}]")
+	must(t, os.Remove(h.plan+"/secrets/webhook"))
+	h.replan(clusterplan.Workers{"webhook": {Target: "https://b.example"}})
+	want("[{webhook false false [target, flags or env NEW SIGNING SECRET DELETE ca.pem]}]")
+	h.replan(clusterplan.Workers{"topup": {Target: "https://a.example"}})
+	want("[{topup true false []} {webhook false false [DELETE the section]}]")
 }
 
 func TestAnAmendmentOverwritesNothingOfAnother(t *testing.T) {
@@ -292,7 +294,7 @@ func TestNothingIsWrittenThatAMemberWouldRefuse(t *testing.T) {
 	must(t, os.WriteFile(h.plan+"/members.toml", []byte("log_level = 'warn'"), 0o600))
 	h.replan(nil)
 	for failing, want := range map[string]string{
-		"ballast-webhook":               "install the package of this version first",
+		"ballast-workers":               "install the package of this version first",
 		h.root + memberConfig + ".next": "keeps its old files", // a running member reads the file every few seconds
 	} {
 		h.failing = failing
@@ -306,7 +308,7 @@ func TestNothingIsWrittenThatAMemberWouldRefuse(t *testing.T) {
 func TestANewProgramMustAcceptTheOldConfiguration(t *testing.T) {
 	h := newHost(t)
 	h.failing = "check"
-	if _, err := Install(t.Context(), h, h.root, h.source("n-1"), memberUnit); err == nil {
+	if _, err := Install(t.Context(), h, h.root, Update{Source: h.source("n-1"), Restart: []string{memberUnit}}); err == nil {
 		t.Error("the member was restarted")
 	}
 }
@@ -320,7 +322,7 @@ func TestAWorkerMustKeepItsProcess(t *testing.T) {
 				pid, next = next[0], next[1:]
 				return pid
 			}
-			if err := (&Agent{ctx: t.Context(), system: h}).CheckSteady("ballast-webhook", nil); (err == nil) != steady {
+			if err := (&Agent{ctx: t.Context(), system: h}).CheckSteady("ballast-workers", nil); (err == nil) != steady {
 				t.Errorf("%s: %v", pids, err)
 			}
 		}

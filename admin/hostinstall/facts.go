@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -31,8 +30,10 @@ type Facts struct {
 	NewFiles []string
 	// NewWorkerFiles are the installed files of workers that differ, by their paths in the folder.
 	NewWorkerFiles []string
-	// Unneeded has the names of the files that an installation would delete, by workers' units.
-	Unneeded map[string][]string
+	// Sections has the planned sections, and then those that would be removed.
+	Sections []Section
+	// Hostname is the name under which the host's workers report.
+	Hostname string
 	// OldPrograms are the units that do not run the package's program.
 	OldPrograms []string
 	// Running and HasData describe the member.
@@ -77,7 +78,10 @@ func (a *Agent) Survey(s Source, f *Facts) (err error) {
 			}
 		}
 	}
-	f.Unneeded = in.unneeded()
+	if f.Sections, err = in.sections(a.ctx); err != nil {
+		return err
+	}
+	f.Hostname, _ = os.Hostname() // the workers report no name then either
 	f.Installed = Source{Folder: s.Folder, Files: map[string][]byte{}}
 	for _, file := range member(s.Folder.Files).files {
 		text := textOf(a.at(file.path))
@@ -101,21 +105,6 @@ func (a *Agent) Survey(s Source, f *Facts) (err error) {
 	}
 	f.FilesChanged = a.filesChanged(s)
 	return nil
-}
-
-func (in *installation) unneeded() map[string][]string {
-	names, units := map[string][]string{}, in.source.units()
-	for _, name := range in.unplanned(units) {
-		units = append(units, unit{name: name})
-	}
-	for _, u := range units {
-		for _, path := range in.others(u) {
-			if u.name != memberUnit && !in.lacks(path) {
-				names[u.name] = append(names[u.name], filepath.Base(path))
-			}
-		}
-	}
-	return names
 }
 
 // checkLoopback is for plans of releases up to 0.7.0, which have no listen_host.

@@ -32,7 +32,7 @@ type System interface {
 // Step says what was done with a unit.
 type Step struct {
 	Unit string `json:"unit"`
-	// Action is unchanged, started, restarted, reloaded, repaired or removed.
+	// Action is unchanged, started, restarted, reloaded, renewed, repaired, replaced or removed.
 	Action string `json:"action"`
 }
 
@@ -43,6 +43,8 @@ const (
 	Reloaded  = "reloaded"
 	Restarted = "restarted"
 	Removed   = "removed"
+	// Replaced is for a unit of 0.14.0, whose section WorkersUnit takes over.
+	Replaced = "replaced"
 )
 
 // installation is one run.
@@ -51,8 +53,9 @@ type installation struct {
 	root   string
 	state  state
 	source Source
-	// restart has the units that must restart even if their files are unchanged.
-	restart []string
+	// restart and stop are as in Update.
+	restart, stop []string
+	old           []oldUnit
 }
 
 func prepare(ctx context.Context, system System, root string, source Source) (*installation, []unit, error) {
@@ -72,10 +75,20 @@ func prepare(ctx context.Context, system System, root string, source Source) (*i
 	return in, units, nil
 }
 
-// Install installs a folder on the host whose file system begins at root. It also restarts the
-// named units.
-func Install(ctx context.Context, system System, root string, source Source, restart ...string) ([]Step, error) {
-	in, units, err := prepare(ctx, system, root, source)
+// Update is a folder to install.
+type Update struct {
+	Source Source
+	// Restart has the units that must restart even if their files are unchanged.
+	Restart []string
+	// Stop has the sections that must not start.
+	Stop []string
+	// MemberOnly leaves the workers as they are.
+	MemberOnly bool
+}
+
+// Install installs a folder on the host whose file system begins at root.
+func Install(ctx context.Context, system System, root string, update Update) ([]Step, error) {
+	in, units, err := prepare(ctx, system, root, update.Source)
 	if err != nil {
 		return nil, fmt.Errorf("nothing was changed: %w", err)
 	}
@@ -84,15 +97,27 @@ func Install(ctx context.Context, system System, root string, source Source, res
 			return nil, fmt.Errorf("nothing was changed: install the package of this version first: %w", err)
 		}
 	}
-	in.restart = restart
+	in.restart, in.stop = update.Restart, update.Stop
+	if !update.MemberOnly {
+		if in.old, err = in.oldUnits(ctx); err != nil {
+			return nil, fmt.Errorf("nothing was changed: %w", err)
+		}
+	}
 	steps := []Step{}
 	for _, u := range units {
+		if update.MemberOnly && u.name != memberUnit {
+			continue
+		}
 		action, err := in.install(ctx, u)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", u.name, err)
 		}
 		steps = append(steps, Step{u.name, action})
 	}
+	if update.MemberOnly {
+		return steps, nil
+	}
+	steps = append(steps, in.replacements()...)
 	for _, name := range in.unplanned(units) {
 		if err := in.remove(ctx, name); err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
@@ -105,7 +130,7 @@ func Install(ctx context.Context, system System, root string, source Source, res
 // unplanned returns the installed workers that are not among the units.
 func (in *installation) unplanned(units []unit) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(in.state.Units)), func(name string) bool {
-		return name == memberUnit || slices.ContainsFunc(units, func(u unit) bool { return u.name == name })
+		return name == memberUnit || in.keepsForWayBack(name) || slices.ContainsFunc(units, func(u unit) bool { return u.name == name })
 	})
 }
 
@@ -113,14 +138,18 @@ func (in *installation) at(path string) string { return filepath.Join(in.root, p
 
 // install writes a unit's files, and makes it run with them, now and after a boot.
 func (in *installation) install(ctx context.Context, u unit) (action string, err error) {
+	renewed := in.renews(u)
 	repaired, err := in.writeChecked(ctx, u)
 	if err == nil {
 		err = in.deleteOthers(u)
 	}
+	if err == nil && u.name == WorkersUnit {
+		err = in.takeOver(ctx)
+	}
 	if err != nil {
 		return "", err
 	}
-	verb, action, err := in.decide(ctx, u, repaired)
+	verb, action, err := in.decide(ctx, u, renewed, repaired)
 	if err != nil || action == Unchanged {
 		return action, err
 	}
@@ -138,13 +167,18 @@ func (in *installation) install(ctx context.Context, u unit) (action string, err
 	return action, in.save()
 }
 
+// renews reports whether the workers get another certificate.
+func (in *installation) renews(u unit) bool {
+	return slices.ContainsFunc(u.files, func(f file) bool { return f.isWorkerCertificate() && textOf(in.at(f.path)) != string(f.content) })
+}
+
 // decide returns the verb of systemctl that a unit needs, and the action to report.
-func (in *installation) decide(ctx context.Context, u unit, repaired bool) (verb, action string, err error) {
-	enabled, err := in.property(ctx, u, "UnitFileState")
+func (in *installation) decide(ctx context.Context, u unit, renewed, repaired bool) (verb, action string, err error) {
+	enabled, err := in.property(ctx, u.name, "UnitFileState")
 	if err != nil {
 		return "", "", err
 	}
-	active, err := in.property(ctx, u, "ActiveState")
+	active, err := in.property(ctx, u.name, "ActiveState")
 	if err != nil {
 		return "", "", err
 	}
@@ -155,6 +189,8 @@ func (in *installation) decide(ctx context.Context, u unit, repaired bool) (verb
 		return "restart", Restarted, nil
 	case outdated:
 		return "reload", Reloaded, nil
+	case renewed:
+		return "start", "renewed", nil
 	case repaired || enabled != "enabled":
 		return "start", "repaired", nil
 	}
@@ -166,13 +202,13 @@ func (in *installation) checkConfig(ctx context.Context, path string) error {
 	return err
 }
 
-func (in *installation) property(ctx context.Context, u unit, name string) (string, error) {
-	return in.system.Run(ctx, "systemctl", "show", u.name, "--value", "--property", name)
+func (in *installation) property(ctx context.Context, unit, name string) (string, error) {
+	return in.system.Run(ctx, "systemctl", "show", unit, "--value", "--property", name)
 }
 
-// remove stops a worker that the plan has taken off this host, and deletes its credentials.
+// remove stops a unit that the plan has taken off this host, and deletes its credentials.
 func (in *installation) remove(ctx context.Context, name string) error {
-	if _, err := in.system.Run(ctx, "systemctl", "disable", "--now", name); err != nil {
+	if err := in.disable(ctx, name); err != nil {
 		return err
 	}
 	if err := in.deleteOthers(unit{name: name}); err != nil {
@@ -195,6 +231,9 @@ func (in *installation) deleteOthers(u unit) error {
 			return err
 		}
 		delete(in.state.unit(u.name).Files, path)
+		if u.name != memberUnit {
+			_ = os.Remove(in.at(filepath.Dir(path))) // it fails unless the folder is empty
+		}
 	}
 	return nil
 }
@@ -294,7 +333,7 @@ func (in *installation) write(ctx context.Context, f file) (changed bool, err er
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return false, err
 	}
-	if filepath.Dir(f.source) == clusterplan.FilesFolder { // whatever root's umask is
+	if filepath.Dir(f.source) != "." { // whatever root's umask is
 		if _, err := in.protect(filepath.Dir(path), f.group, 0o750); err != nil {
 			return false, err
 		}

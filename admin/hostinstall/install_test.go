@@ -21,7 +21,8 @@ import (
 type host struct {
 	t          *testing.T
 	root, plan string
-	active     map[string]string
+	// active and enabled have the units' states.
+	active, enabled map[string]string
 	// failing is a word of the commands that fail.
 	failing string
 	// address is the result of CheckAddress.
@@ -35,13 +36,13 @@ var must = testcheck.Must
 // newHost returns a host on which a member and a webhook sink were installed.
 func newHost(t *testing.T) *host {
 	t.Helper()
-	h := &host{t: t, root: t.TempDir(), plan: t.TempDir(), active: map[string]string{}}
+	h := &host{t: t, root: t.TempDir(), plan: t.TempDir(), active: map[string]string{}, enabled: map[string]string{}}
 	example, err := os.ReadFile("../../deploy/ballastd.toml")
 	must(t, err)
 	must(t, os.MkdirAll(filepath.Join(h.root, "etc/ballast"), 0o750))
 	must(t, os.WriteFile(h.root+memberConfig, example, 0o600))
 	h.replan(clusterplan.Workers{"webhook": {Target: "https://a.example"}})
-	h.install("n-1", "[{ballastd started} {ballast-webhook started}]")
+	h.install("n-1", "[{ballastd started} {ballast-workers started}]")
 	return h
 }
 
@@ -52,13 +53,23 @@ func (h *host) Run(_ context.Context, command ...string) (string, error) {
 	case slices.Contains(command, "MainPID") && h.pids != nil:
 		return h.pids(), nil
 	case slices.Contains(command, "UnitFileState"):
-		return "enabled", nil
+		return cmp.Or(h.enabled[command[2]], "disabled"), nil
+	case slices.Contains(command, "LoadState"):
+		if strings.HasPrefix(command[2], "ballast-") && command[2] != WorkersUnit && textOf(h.root+unitsDir+command[2]+".service") == "" {
+			return "not-found", nil
+		}
+		return "loaded", nil
+	case command[1] == "daemon-reload":
+		return "", nil
+	case command[1] == "enable":
+		h.enabled[command[2]] = "enabled"
 	case command[1] == "start":
 		h.active[command[2]] = "active"
 	case command[1] == "try-restart" && h.active[command[3]] != "":
 		h.active[command[3]] = "activating"
 	case command[1] == "disable":
 		delete(h.active, command[3])
+		delete(h.enabled, command[3])
 	}
 	return cmp.Or(h.active[command[2]], "inactive"), nil
 }
@@ -83,26 +94,26 @@ func (h *host) install(folder, want string) {
 	h.t.Helper()
 	source, err := Read(filepath.Join(h.plan, folder))
 	must(h.t, err)
-	if got := fmt.Sprint(Install(h.t.Context(), h, h.root, source)); !strings.Contains(got, want) {
+	if got := fmt.Sprint(Install(h.t.Context(), h, h.root, Update{Source: source})); !strings.Contains(got, want) {
 		h.t.Fatalf("got %s, want %s", got, want)
 	}
 }
 
 func TestARepeatDoesOnlyWhatIsMissing(t *testing.T) {
 	h := newHost(t)
-	h.install("n-1", "[{ballastd unchanged} {ballast-webhook unchanged}]")
-	secret := filepath.Join(h.root, "etc/ballast-webhook/secret")
+	h.install("n-1", "[{ballastd unchanged} {ballast-workers unchanged}]")
+	secret := filepath.Join(h.root, "etc/ballast-workers/webhook/secret")
 	must(t, os.Chmod(secret, 0o644))
-	h.install("n-1", "[{ballastd unchanged} {ballast-webhook repaired}]")
+	h.install("n-1", "[{ballastd unchanged} {ballast-workers repaired}]")
 
 	h.replan(clusterplan.Workers{"webhook": {Target: "https://b.example"}})
 	h.failing = "restart"
 	h.install("n-1", "restart failed")
 	h.failing = ""
-	h.install("n-1", "[{ballastd unchanged} {ballast-webhook restarted}]")
+	h.install("n-1", "[{ballastd unchanged} {ballast-workers restarted}]")
 
 	h.replan(clusterplan.Workers{})
-	h.install("n-1", "[{ballastd unchanged} {ballast-webhook removed}]")
+	h.install("n-1", "[{ballastd unchanged} {ballast-workers removed}]")
 	if _, err := os.Stat(secret); err == nil || len(h.active) != 1 {
 		t.Errorf("the removed worker has its secret, or runs: %v", h.active)
 	}
@@ -175,7 +186,7 @@ func TestAPreviewSaysWhatAnInstallationDoes(t *testing.T) {
 	h.replan(clusterplan.Workers{})
 	source, err := Read(h.plan + "/n-1")
 	must(t, err)
-	const want = "[{ballastd reloaded} {ballast-webhook removed}] <nil>"
+	const want = "[{ballastd reloaded} {ballast-workers removed}] <nil>"
 	if got := fmt.Sprint(Preview(t.Context(), h, h.root, source)); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
@@ -236,5 +247,5 @@ func TestAnAmendmentIsNoEditOnTheHost(t *testing.T) {
 	}
 	must(t, os.WriteFile(h.plan+"/members.toml", []byte("withdrawn_certificates = 'operator/anna'"), 0o600))
 	h.replan(nil)
-	h.install("n-1", "[{ballastd reloaded} {ballast-webhook unchanged}]")
+	h.install("n-1", "[{ballastd reloaded} {ballast-workers unchanged}]")
 }

@@ -14,7 +14,7 @@ func Preview(ctx context.Context, system System, root string, source Source) (st
 		return nil, err
 	}
 	for _, u := range units {
-		_, action, err := in.decide(ctx, u, slices.ContainsFunc(u.files, in.differs))
+		_, action, err := in.decide(ctx, u, in.renews(u), slices.ContainsFunc(u.files, in.differs))
 		if err != nil {
 			return nil, err
 		}
@@ -22,6 +22,10 @@ func Preview(ctx context.Context, system System, root string, source Source) (st
 			steps = append(steps, Step{u.name, action})
 		}
 	}
+	if in.old, err = in.oldUnits(ctx); err != nil {
+		return nil, err
+	}
+	steps = append(steps, in.replacements()...)
 	for _, name := range in.unplanned(units) {
 		steps = append(steps, Step{name, Removed})
 	}

@@ -58,10 +58,13 @@ func (a *Agent) BeginRestore(r Restore, _ *None) (err error) {
 			return err
 		}
 	}
-	args := []string{
-		"-u", memberUser, "-g", memberUser, "-G", "ballast-archive", "-G", "ballast-trial-restore", // for an archive in a folder
-		"--", "/usr/bin/ballastd", "restore", "--config", memberConfig,
+	args := []string{"-u", memberUser, "-g", memberUser}
+	for _, group := range []string{archiveUser, "ballast-trial-restore"} { // for a folder, into which 0.14.0 wrote with both
+		if _, _, err := in.system.Owner(group); err == nil {
+			args = append(args, "-G", group)
+		}
 	}
+	args = append(args, "--", "/usr/bin/ballastd", "restore", "--config", memberConfig)
 	run := &restoration{key: r.Key, dir: dir, cmd: exec.CommandContext(a.ctx, "runuser", append(args, r.Args...)...)}
 	run.cmd.Dir, run.cmd.Env = dir, []string{"PATH=" + os.Getenv("PATH")}
 	run.cmd.Stdout, run.cmd.Stderr = &run.report, &run.complaints

@@ -68,8 +68,8 @@ func (s Source) units() (units []unit) {
 	if s.Folder.Peers != "" {
 		units = append(units, member(s.Folder.Files))
 	}
-	for _, w := range s.Folder.Workers {
-		units = append(units, worker(filepath.Join("workers", w.Name), w))
+	if len(s.Folder.Workers) > 0 {
+		units = append(units, workers(s.Folder))
 	}
 	for _, u := range units {
 		for i, f := range u.files {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -27,6 +28,13 @@ type state struct {
 	Units     map[string]*unitState `json:"units"`
 }
 
+// storedState keeps the workers' unit out of the list of units. After going back, 0.14.0 would try
+// to remove that unit, and would fail because the unit is gone.
+type storedState struct {
+	state
+	Workers *unitState `json:"workers,omitempty"`
+}
+
 type unitState struct {
 	// Files has a digest for each path, which shows an edit on the host.
 	Files map[string]string `json:"files"`
@@ -43,7 +51,10 @@ func (s *state) unit(name string) *unitState {
 }
 
 func (in *installation) save() error {
-	data, err := json.MarshalIndent(in.state, "", "  ")
+	stored := storedState{in.state, in.state.Units[WorkersUnit]}
+	stored.Units = maps.Clone(stored.Units)
+	delete(stored.Units, WorkersUnit)
+	data, err := json.MarshalIndent(stored, "", "  ")
 	if err != nil {
 		return err
 	}
@@ -59,7 +70,12 @@ func (in *installation) load(folder clusterplan.Folder) error {
 	if err != nil {
 		return err
 	}
-	return json.Unmarshal(data, &in.state)
+	stored := storedState{state: in.state}
+	err = json.Unmarshal(data, &stored)
+	if in.state = stored.state; stored.Workers != nil {
+		in.state.Units[WorkersUnit] = stored.Workers
+	}
+	return err
 }
 
 // identify loads the state, and returns an error unless the folder is for this host.
@@ -92,7 +108,8 @@ func (in *installation) hasData() bool {
 // isBlank reports whether the host has neither data nor keys, so that its records mean nothing.
 func (in *installation) isBlank() bool {
 	keys, _ := filepath.Glob(in.at("/etc/ballast-*/worker.key")) // the pattern is valid
-	return len(keys) == 0 && in.lacks(memberKey) && !in.hasData()
+	ofSections, _ := filepath.Glob(in.at(workersDir + "/*/worker.key"))
+	return len(keys)+len(ofSections) == 0 && in.lacks(memberKey) && !in.hasData()
 }
 
 // check returns an error unless the units can be installed without loss.

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 
 	"github.com/ballastdb/ballast/admin/clusterplan"
+	"github.com/ballastdb/ballast/internal/pki"
 )
 
 const (
@@ -16,6 +17,13 @@ const (
 	memberConfig = "/etc/ballast/ballastd.toml"
 	memberKey    = "/etc/ballast/tls/member.key"
 	memberData   = "/var/lib/ballast/data"
+
+	// WorkersUnit runs all workers of a host. Its user has the same name.
+	WorkersUnit  = "ballast-workers"
+	workersDir   = "/etc/" + WorkersUnit
+	workersState = "/var/lib/" + WorkersUnit
+	archiveUser  = "ballast-archive"
+	unitsDir     = "/etc/systemd/system/"
 )
 
 // file is a file that the host must have. It belongs to root, so that no service can change it.
@@ -37,9 +45,14 @@ type unit struct {
 
 func digest(content []byte) string { return fmt.Sprintf("%x", sha256.Sum256(content)) }
 
+// digest changes if the service must read its files again. A renewed certificate of the workers
+// leaves it as it is.
 func (u unit) digest() string {
 	var all []byte
 	for _, f := range u.files {
+		if f.isWorkerCertificate() {
+			f.content = []byte(namesIn(f.content))
+		}
 		all = fmt.Appendln(all, f.path, digest(f.content))
 	}
 	return digest(all)
@@ -61,36 +74,43 @@ func member(shared []string) unit {
 	return u
 }
 
-func worker(from string, w clusterplan.PlacedWorker) unit {
-	name := "ballast-" + w.Name
-	u := unit{name: name, dir: "/etc/" + name}
-	for _, base := range w.Files {
-		u.files = append(u.files, file{path: filepath.Join(u.dir, base), group: name, mode: 0o640, source: filepath.Join(from, base)})
+// workers is the unit that runs all sections of a folder.
+func workers(f clusterplan.Folder) unit {
+	u := unit{name: WorkersUnit, dir: workersDir}
+	for _, name := range f.WorkerFiles() {
+		source := filepath.Join(clusterplan.WorkersFolder, name)
+		u.files = append(u.files, file{path: filepath.Join(u.dir, name), group: u.name, mode: 0o640, source: source})
 	}
-	u.files = append(u.files, file{
-		path: "/etc/ballast/" + w.Name + ".env", group: "root", mode: 0o600, source: filepath.Join(from, clusterplan.EnvironmentFile),
-	})
-	if settings := overrides(w); settings != "" {
+	var folders string
+	for _, w := range f.Workers {
+		if w.Writes != "" { // the hyphen lets the other sections run while the folder is missing
+			folders += "ReadWritePaths=-" + w.Writes + "\n"
+		}
+	}
+	if folders != "" {
 		u.files = append(u.files, file{
-			path: "/etc/systemd/system/" + name + ".service.d/10-plan.conf", group: "root", mode: 0o644,
-			content: []byte("# Written by ballast cluster install.\n[Service]\n" + settings),
+			path: unitsDir + u.name + ".service.d/10-plan.conf", group: "root", mode: 0o644, content: []byte(asFolderOwner + folders),
 		})
 	}
 	return u
 }
 
-// overrides returns the settings in which a worker differs from the package's unit.
-func overrides(w clusterplan.PlacedWorker) (settings string) {
-	switch {
-	case w.Name == clusterplan.Archive:
-		// Set-ups by hand rely on the unit's user, which is the member's. StateDirectory must be
-		// reset, or systemd would give the member's data to the new user.
-		settings = "StateDirectory=\nUser=ballast-archive\nGroup=ballast-archive\nWorkingDirectory=/etc/ballast-archive\n"
-	case w.Writes != "": // only the folder's owner can record a trial in it
-		settings = "User=ballast-archive\n"
+// asFolderOwner runs the workers as the owner of an archive in a folder. Several hosts share that
+// folder, so its owner is a user to whom the operator gives the same id everywhere.
+const asFolderOwner = `# Written by ballast cluster install.
+[Service]
+User=` + archiveUser + `
+Group=` + archiveUser + `
+SupplementaryGroups=` + WorkersUnit + "\n"
+
+// isWorkerCertificate reports whether a file is one that the workers read again by themselves.
+func (f file) isWorkerCertificate() bool { return filepath.Base(f.source) == "worker.crt" }
+
+// namesIn returns the identity in a certificate. It is empty if there is none.
+func namesIn(pem []byte) string {
+	chain, err := pki.ParseCertificates(pem)
+	if err != nil || len(chain) == 0 {
+		return ""
 	}
-	if w.Writes != "" {
-		settings += "ReadWritePaths=" + w.Writes + "\n"
-	}
-	return settings
+	return fmt.Sprint(chain[0].URIs)
 }

@@ -10,6 +10,9 @@ import (
 	"github.com/ballastdb/ballast/views/doctor"
 )
 
+// restartWorkers also restarts the units of 0.14.0, and starts no unit that an operator has stopped.
+const restartWorkers = "systemctl try-restart 'ballast-*'"
+
 // workerStep is step for the workers. They come before the cluster version, which may bring kinds
 // of entries that an old worker does not know.
 func (w *rollout) workerStep(ctx context.Context) (wait *string, err error) {
@@ -25,8 +28,7 @@ func (w *rollout) workerStep(ctx context.Context) (wait *string, err error) {
 	for _, worker := range list.GetWorkers() {
 		at := slices.IndexFunc(worker.GetProcesses(), func(p *ballastv1.WorkerProcess) bool { return !is(p.GetVersion(), w.To) })
 		name := worker.GetKind() + " " + worker.GetName()
-		kind := workerkind.Of(worker.GetKind())
-		if !kind.Known() {
+		if !workerkind.Of(worker.GetKind()).Known() {
 			if at >= 0 {
 				w.warnOfUnknownSink(name, worker.GetProcesses()[at])
 			}
@@ -35,8 +37,8 @@ func (w *rollout) workerStep(ctx context.Context) (wait *string, err error) {
 		if at >= 0 {
 			old := worker.GetProcesses()[at]
 			w.toldWorker, w.goesBack = name, w.goesBack || isOlder(w.To, old.GetVersion())
-			return new(fmt.Sprintf("the worker %s still runs %s; on %s, install %s and run: systemctl restart %s",
-				name, doctor.WorkerVersion(old), old.GetHost(), w.To, kind.Unit())), nil
+			return new(fmt.Sprintf("the worker %s still runs %s; on %s, install %s and run: %s",
+				name, doctor.WorkerVersion(old), old.GetHost(), w.To, restartWorkers)), nil
 		}
 		if name == w.toldWorker && len(worker.GetProcesses()) == 0 {
 			return new(fmt.Sprintf("waiting until the worker %s reports version %s", name, w.To)), nil

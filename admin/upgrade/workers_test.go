@@ -33,9 +33,9 @@ func TestWorkersComeBeforeTheClusterVersion(t *testing.T) {
 	c.workers[0].Incomplete = true
 	result, said, err := run(t, c, nil)
 	want := `waiting until the new leader has heard from all workers
-the worker webhook mail still runs an unknown release; on web-1, install 0.2.0 and run: systemctl restart ballast-webhook
+the worker webhook mail still runs an unknown release; on web-1, install 0.2.0 and run: systemctl try-restart 'ballast-*'
 waiting until the worker webhook mail reports version 0.2.0
-the worker webhook mail still runs 0.1.0; on web-1, install 0.2.0 and run: systemctl restart ballast-webhook`
+the worker webhook mail still runs 0.1.0; on web-1, install 0.2.0 and run: systemctl try-restart 'ballast-*'`
 	if got := strings.Join(said, "\n"); err != nil || result.After != 2 || !strings.HasSuffix(got, want) {
 		t.Errorf("%v, %v:\n%s", result, err, got)
 	}
@@ -57,7 +57,7 @@ func TestASinkOfAnUnknownKindIsNamedOnceAndNotAwaited(t *testing.T) {
 	result, said, err := run(t, c, nil)
 	got := strings.Join(said, "\n")
 	if err != nil || result.After != 2 || strings.Count(got, "the sink pulsar events runs 3.1 on web-2") != 1 ||
-		!strings.Contains(got, "restart ballast-webhook") {
+		!strings.Contains(got, restartWorkers) {
 		t.Errorf("%v, %v:\n%s", result, err, got)
 	}
 }

@@ -14,10 +14,8 @@ if [ -d /run/systemd/system ]; then
 	if systemctl is-active --quiet ballastd.service; then
 		echo "ballast: the member on this host still runs the version before; restart one member at a time: systemctl restart ballastd"
 	fi
-	for worker in archive trial-restore webhook topup postgres kafka nats; do
-		if systemctl is-active --quiet "ballast-$worker.service"; then
-			echo "ballast: a worker still runs the old program; before the cluster version rises: systemctl restart ballast-$worker"
-		fi
-	done
+	if systemctl is-active --quiet 'ballast-*.service'; then
+		echo "ballast: workers still run the old program; before the cluster version rises: systemctl try-restart 'ballast-*'"
+	fi
 fi
 exit 0

@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -47,7 +48,7 @@ func TestRedHatPackage(t *testing.T) {
 	files := strings.Fields(query("--list"))
 	for _, want := range []string{
 		"/usr/bin/ballastd", "/usr/bin/ballast", "/usr/lib/systemd/system/ballastd.service", "/usr/lib/sysusers.d/ballast.conf",
-		"/usr/lib/tmpfiles.d/ballast.conf", "/usr/lib/systemd/system/ballast-webhook.service",
+		"/usr/lib/tmpfiles.d/ballast.conf", "/usr/lib/systemd/system/ballast-workers.service",
 		"/usr/share/man/man1/ballastd.1.gz", "/usr/share/man/man1/ballast.1.gz", "/usr/share/bash-completion/completions/ballast",
 	} {
 		if !slices.Contains(files, want) {
@@ -72,11 +73,13 @@ func TestRedHatPackage(t *testing.T) {
 		t.Errorf("kept when upgraded is %q, want the configuration alone", got)
 	}
 	scripts := query("--scripts")
-	for _, name := range []string{"postinstall.sh", "preremove.sh", "postremove.sh"} {
+	for _, name := range []string{"preinstall.sh", "postinstall.sh", "preremove.sh", "postremove.sh"} {
 		if !strings.Contains(scripts, strings.TrimSpace(read(t, "scripts/"+name))) {
 			t.Errorf("it does not run scripts/%s as it stands", name)
 		}
 	}
+	// Only the way back to 0.14.0 deletes or starts anything, and tests/lab tries it.
+	scripts = regexp.MustCompile(`(?ms)^(go_back|drop_kept_units)\(\) \{.*?^\}`).ReplaceAllString(scripts, "")
 	for _, never := range []string{"rm -", "systemctl start", "systemctl restart", "enable", "ballastd init", "bootstrap"} {
 		for line := range strings.Lines(scripts) {
 			if strings.Contains(line, never) && !strings.Contains(line, "echo ") {

@@ -56,7 +56,8 @@ func newClusterApplyCommand(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "apply DIR [--package FILE]",
 		Short: "Make the hosts match a plan, over SSH",
-		Long: "Install, form, configure or upgrade the cluster of the plan in DIR. It checks the hosts, shows its steps, and asks. " +
+		Long: "Install, form, configure or upgrade the cluster of the plan in DIR, and renew its certificates. " +
+			"It checks the hosts, shows its steps, and asks. " +
 			"It restarts one member at a time, and waits for each up to --timeout (here 5m by default). " +
 			"You can interrupt it and repeat the command.",
 		Example: "  ballast cluster apply plan --package ballast_*.deb",
@@ -78,7 +79,7 @@ func newClusterApplyCommand(a *cli.App) *cobra.Command {
 			return err
 		})
 	}
-	cmd.Flags().StringSliceVar(&p.options.Remove, "remove", nil, "`member` to remove, after it has left the plan")
+	cmd.Flags().StringSliceVar(&p.options.Remove, "remove", nil, "`member` that has left the plan: remove it, and withdraw its certificates")
 	cmd.Flags().BoolVar(&consent.RaiseVersion, "raise-version", false, "raise the cluster version; this cannot be undone")
 	cmd.Flags().StringVar(&consent.NewOn, "new-on", "", "today's `date` in UTC: confirms a new cluster")
 	return cmd
@@ -89,7 +90,7 @@ func newClusterRestoreCommand(a *cli.App) *cobra.Command {
 		Use:   "restore DIR [SOURCE] [--package FILE]",
 		Short: "Restore a planned cluster onto blank hosts",
 		Long: "Install the plan in DIR over SSH, and restore its archive. SOURCE names a backup file or another archive instead. " +
-			"Top-ups and sinks stay off until the next cluster apply. Without a plan, use " + runas.Remote("ballastd restore") + ".",
+			"Top-ups and events then wait for cluster finish-restore. Without a plan, use " + runas.Remote("ballastd restore") + ".",
 		Example: "  ballast cluster restore plan --package ballast_*.deb\n  ballast cluster restore plan bank.backup",
 		Args:    cli.Args("DIR", "[SOURCE]"),
 	}
@@ -113,7 +114,8 @@ func newClusterRestoreCommand(a *cli.App) *cobra.Command {
 			return r.PlanRestore(ctx, strings.Join(args[1:], ""), given)
 		})
 		if p.done {
-			a.Note("Top-ups and sinks are off. Go on with ballast cluster finish-restore, as shown above.")
+			a.Note("Top-ups and events wait. If this cluster replaces the old one, go on with ballast cluster finish-restore, as shown above. " +
+				"A split or a staging copy follows its own steps.")
 		}
 		return err
 	}
@@ -138,7 +140,7 @@ func (p *applier) run(cmd *cobra.Command, dir string, plan func(context.Context,
 	a, o := p.a, p.options
 	o.Dir, o.Timeout = dir, formTimeout
 	o.Say = func(text string) { a.Note("%s", text) }
-	o.Waiting = say(a)
+	o.Waiting, o.FindDaemon = say(a), cli.FindDaemon
 	if cmd.Flags().Changed("timeout") {
 		o.Timeout = a.Timeout
 	}

@@ -7,6 +7,7 @@ import (
 	"io"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -29,13 +30,19 @@ func newClusterPlanCommand(a *cli.App) *cobra.Command {
 		Short: "Prepare members and workers for their hosts",
 		Long: "Write a folder for each host, with the settings and credentials of its member and workers. To change workers or hosts, " +
 			"repeat the command with only that flag. A new host in the place of an old one takes over its workers. " +
-			"See docs/operating/deployment.md and docs/operating/plans.md.",
-		Example: "  ballast cluster plan --name bank --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --out plan",
-		Args:    cli.Args(),
+			"See docs/operating/deployment.md, docs/operating/plans.md and docs/operating/rehearsal.md.",
+		Example: "  ballast cluster plan --name bank --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --out plan\n" +
+			"  ballast cluster plan --in-place --workers workers.toml",
+		Args: cli.Args(),
 	}
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		if o.Out == "" || o.Name == "" && cmd.Flags().Changed("name") {
 			return cli.Usagef("--name and --out must not be empty")
+		}
+		for name, value := range map[string]int{"port": o.Port, "certificate-days": o.CertificateDays} {
+			if value == 0 && cmd.Flags().Changed(name) {
+				return cli.Usagef("--%s must be at least 1", name)
+			}
 		}
 		if hosts != "" {
 			for host := range strings.SplitSeq(hosts, ",") {
@@ -48,7 +55,7 @@ func newClusterPlanCommand(a *cli.App) *cobra.Command {
 			}
 			warnIfPublic(a, workers)
 		}
-		o.Now = time.Now()
+		o.Now, o.Renew = time.Now(), true
 		plan, err := clusterplan.Write(o)
 		if errors.Is(err, clusterplan.ErrNoPlan) {
 			return cli.Usagef("%v", err)
@@ -64,7 +71,9 @@ func newClusterPlanCommand(a *cli.App) *cobra.Command {
 	flags.Var(cli.NotEmpty(&workers), "workers", "TOML `file` with the workers (default: as before)")
 	flags.StringArrayVar(&o.SharedHosts, "shared-host", nil, "`host` name of all members; can be repeated")
 	flags.StringVar(&o.Out, "out", "plan", "`directory` to write to")
-	flags.BoolVar(&o.InPlace, "in-place", false, "run the members in these folders, to try it on one machine")
+	flags.BoolVar(&o.InPlace, "in-place", false, "run members and workers in these folders, to rehearse on one machine")
+	flags.IntVar(&o.Port, "port", 0, "with --in-place, the base `port`: all other ports follow from it (default 7400)")
+	flags.IntVar(&o.CertificateDays, "certificate-days", 0, "how many `days` certificates last (default: as before, or 365)")
 	return cmd
 }
 
@@ -100,6 +109,9 @@ func showPlan(a *cli.App, out string, plan clusterplan.Result) error {
 	for _, note := range plan.Notes {
 		a.Note("%s", note)
 	}
+	if warning := plan.NotRenewed(); warning != "" {
+		a.Note("%s", warning)
+	}
 	next := "ballast cluster apply " + cli.ShellWord(out) + " --package FILE"
 	if len(plan.Hosts) == 2 {
 		a.Note("two members survive no failure, because both are needed; three survive one failure")
@@ -110,7 +122,8 @@ func showPlan(a *cli.App, out string, plan clusterplan.Result) error {
 		if old.Successor != "" {
 			what, command = old.Successor+" replaces "+old.Host, "replace "+name+" "+clusterplan.OperatorAddress(old.Successor)
 		}
-		a.Note("%s. Without cluster apply, install the folders below, and run: ballast members %s", what, command)
+		a.Note("%s. Without cluster apply, install the folders below, and run: ballast members %s\nThen add %s to %s in members.toml",
+			what, command, strings.Join(append([]string{"member/" + name}, plan.Exposed[name]...), ","), clusterplan.WithdrawnKey)
 		next += " --remove " + name
 	}
 	if len(plan.Left) > 1 && len(plan.Left) >= len(plan.Hosts) {
@@ -118,7 +131,7 @@ func showPlan(a *cli.App, out string, plan clusterplan.Result) error {
 			" --package FILE"
 	}
 	if plan.InPlace {
-		next = "follow the README.md of each host's folder, then that of " + out + "/operator"
+		next = "sh " + cli.ShellWord(filepath.Join(out, clusterplan.RunScript)) + " & ballast cluster form " + cli.ShellWord(out)
 	}
 	defer a.Note("Next: %s", next)
 	g := &render.Grid{Columns: []render.Column{{Name: "folder"}, {Name: "host"}}}
@@ -154,8 +167,7 @@ func newClusterInstallCommand(a *cli.App) *cobra.Command {
 		Use:   "install FOLDER",
 		Short: "Set this host up from its folder of a plan",
 		Long: "Install the settings and credentials in FOLDER, and start this host's member and workers. Run it as root, as often as you " +
-			"like. It restarts a worker whose files have changed, and stops one that the plan has moved away. It never restarts a " +
-			"running member, and never makes a cluster.",
+			"like. It restarts the workers if their settings have changed. It never restarts a running member, and never makes a cluster.",
 		Example: "  ballast cluster install bank-1",
 		Args:    cli.Args("FOLDER"),
 	}
@@ -167,7 +179,7 @@ func newClusterInstallCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		steps, err := hostinstall.Install(cmd.Context(), hostinstall.Local{}, "/", source)
+		steps, err := hostinstall.Install(cmd.Context(), hostinstall.Local{}, "/", hostinstall.Update{Source: source})
 		if err != nil {
 			return err
 		}
@@ -190,7 +202,7 @@ func newClusterInstallCommand(a *cli.App) *cobra.Command {
 const formTimeout = 5 * time.Minute
 
 func newClusterFormCommand(a *cli.App) *cobra.Command {
-	var former clusterplan.Former
+	former := clusterplan.Former{ByHand: true}
 	cmd := &cobra.Command{
 		Use:   "form DIR",
 		Short: "Form the cluster of a plan, once",
@@ -213,7 +225,10 @@ func newClusterFormCommand(a *cli.App) *cobra.Command {
 			return cli.CodeError{Code: cli.ExitFailed, Err: err}
 		}
 		action := hostinstall.Unchanged
-		if cluster.Changed {
+		if cluster.InstallAgain {
+			action = "changed the plan"
+			defer a.Note("The workers are moving to one certificate for each host. Next: install each host's folder again, and repeat this command")
+		} else if cluster.Changed {
 			action = "formed"
 		}
 		g := &render.Grid{Columns: []render.Column{{Name: "cluster_id"}, {Name: "leader"}, {Name: "action"}}}

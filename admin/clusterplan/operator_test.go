@@ -15,19 +15,6 @@ import (
 	"github.com/ballastdb/ballast/internal/pki"
 )
 
-func TestAnOlderPlansFormerHostsMayHaveAnyWorker(t *testing.T) {
-	out := t.TempDir()
-	replan(t, out, Workers{"topup": {Target: "https://shop.example", Hosts: []string{"a"}}}, "a", "b", "c")
-	if exposed := replan(t, out, nil, "a", "d", "c").Exposed; len(exposed) > 0 {
-		t.Errorf("a host without workers exposes %v", exposed)
-	}
-	older := strings.Replace(files(t, out)[planFile], "worker_certificates", "unknown", 1)
-	must(t, errors.Join(os.WriteFile(filepath.Join(out, planFile), []byte(older), 0o600), os.RemoveAll(filepath.Join(out, "bank-3"))))
-	if got := fmt.Sprint(replan(t, out, nil, "a", "d", "e").Exposed); got != "map[bank-2:[writer/topup] bank-3:[writer/topup]]" {
-		t.Errorf("exposed are %s", got)
-	}
-}
-
 func TestTheOperatorsEnvironmentWorksInEveryCopy(t *testing.T) {
 	first, second := filepath.Join(t.TempDir(), "plan"), filepath.Join(t.TempDir(), "plan")
 	replan(t, first, nil, "a")
