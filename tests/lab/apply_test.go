@@ -15,7 +15,6 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/internal/pki"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -52,13 +51,13 @@ func TestApplyThroughALife(t *testing.T) {
 		t.Errorf("something was restarted:\n%s\n%s", before, after)
 	}
 	l.succeeds(`printf '[topup]\ntarget = "https://10.77.0.254/pay"\n' >> workers.toml; ballast cluster plan --workers workers.toml; `+apply,
-		"start ballast-topup")
+		"restart ballast-workers (topup: new)")
 
 	l.fails("cp -a plan lifted; : > lifted/members.toml; ballast cluster apply lifted", "--readmit operator/anna")
 
 	// The keys of the dead host's worker are withdrawn before there is a new host.
 	must(t, l.hosts[1].powerOff())
-	l.fails("cp -a plan/node-2/workers/topup lost; sed -i '/^withdrawn/s|anna|anna,member/node-2,writer/topup,archiver/archive|' "+
+	l.fails("cp -a plan/node-2/workers lost; sed -i '/^withdrawn/s|anna|anna,member/node-2,worker/node-2,worker/node-1|' "+
 		"plan/members.toml; "+apply, "node-1 has this change", "node-3 has this change", "only the urgent steps were done")
 	l.awaitArchive(co, len(l.entries(c))) // the live archiver has its new name
 	l.fails(operator+"ballast credit caller-0 5 --cert lost/worker.crt --key lost/worker.key --endpoints a.example:7401", "withdrawn")
@@ -93,13 +92,13 @@ func TestApplyThroughALife(t *testing.T) {
 	l.refuseAnna(l.hosts[4:]...)
 	secret, _ := co.store.LookupEnv("AWS_SECRET_ACCESS_KEY")
 	for _, h := range l.hosts[4:] {
-		left := l.on(h, `set +e; pgrep -a -u ballast-topup; find /var/cache /run -maxdepth 1 -type d -name 'ballast*'
+		left := l.on(h, `set +e; find /var/cache /run -maxdepth 1 -type d -name 'ballast*'
 grep -rlF -e '%s' -e 'PRIVATE KEY' /tmp /var/tmp /home /root; journalctl | grep -F '%[1]s'; true`, secret)
 		if left != "" {
-			t.Errorf("%s has a top-up worker, a temporary folder or a stray secret:\n%s", h.name, left)
+			t.Errorf("%s has a temporary folder or a stray secret:\n%s", h.name, left)
 		}
 	}
-	l.succeeds(apply, "start ballast-topup")
+	l.succeeds(apply, "nothing to do")
 }
 
 func (l *lab) awaitArchive(co *company, entries int) {
@@ -112,7 +111,7 @@ func (l *lab) awaitArchive(co *company, entries int) {
 func (l *lab) runPrinted(report string) {
 	l.t.Helper()
 	command := regexp.MustCompile(`(?m)^  ballast cluster finish-restore .*`).FindString(report)
-	l.succeeds("unset ${!AWS_*}\n"+strings.Replace(command, "MISTAKE", "sequence=3", 1), "Next, start the workers")
+	l.succeeds("unset ${!AWS_*}\n" + strings.Replace(command, "MISTAKE", "sequence=3", 1))
 }
 
 func (l *lab) refuseAnna(hosts ...*host) {
@@ -135,46 +134,9 @@ func (l *lab) checkRestored(load *load) {
 // TestApplyUpgrade starts from a cluster that the released programs have planned and installed.
 func TestApplyUpgrade(t *testing.T) {
 	t.Run("laptop", upgradeThroughAJumpHost)
-	for _, way := range []string{"whole", "killed"} {
-		t.Run(way, func(t *testing.T) {
-			l := openWithSSH(t)
-			released := filepath.Join(l.packages, packageName(releasedVersion))
-			l.work("dpkg-deb -x " + released + ` old; PATH=$PWD/old/usr/bin:$PATH
-echo 'topup.target = "https://10.77.0.254/pay"' > workers.toml; ` + planByName + " --workers workers.toml; " + issueAnna)
-			for _, h := range l.hosts {
-				l.work(fmt.Sprintf("%splan/%s/ballastd.toml; scp -r %s plan/%[2]s root@%[4]s:", withdraw, h.name, released, h.address))
-				l.on(h, installCommand)
-			}
-			l.work("old/usr/bin/ballast cluster form plan" + asNew)
-			c := l.planned()
-			l.prepareAccounts(c)
-			load := l.start(c)
-			wantVersion := func(want uint32) {
-				l.until("the cluster has its version", func(ctx context.Context) error {
-					s, err := c.Operator().Status(ctx, nameOf(1)+":7421")
-					if s.GetClusterVersion() != want {
-						return errors.Join(err, fmt.Errorf("it has %d, not %d", s.GetClusterVersion(), want))
-					}
-					return nil
-				})
-			}
-			if way == "whole" {
-				l.succeeds(apply+withPackage, "restart ballastd (new program)", "restart ballast-topup", examined)
-				wantVersion(releasedClusterVersion)
-				l.succeeds(apply + " --raise-version")
-			} else {
-				l.killedAtEachStep(apply+withPackage+" --raise-version", examined)
-			}
-			wantVersion(fsm.SupportedVersion)
-			for _, h := range l.hosts {
-				if runs := l.on(h, "for p in $(pgrep -P 1 ballast); do /proc/$p/exe version; done"); strings.Contains(runs, releasedVersion) {
-					t.Errorf("%s runs\n%s", h.name, runs)
-				}
-			}
-			l.refuseAnna(l.hosts...)
-			load.end(false)
-		})
-	}
+	t.Run("back", upgradeAndGoBack)
+	t.Run("killed", upgradeKilled)
+	t.Run("by-hand", upgradeByHand)
 }
 
 // TestApplyIsKilled forms a cluster, replaces a running host, and restores a backup.
@@ -336,7 +298,7 @@ cp -a plan second`)
 
 	const replan = "; ballast cluster plan --workers workers.toml; " + apply
 	l.succeeds(`echo 'topup.target = "https://10.77.0.254/pay"' > workers.toml` + replan)
-	l.fails(`echo 'topup.flags = "--secret-file nope"' >> workers.toml`+replan, "keeps its old settings", "ballast-topup does not stay up")
+	l.fails(`echo 'topup.flags = "--secret-file nope"' >> workers.toml`+replan, "keeps its old settings", "topup ended")
 	l.fails(apply, "keeps its old settings")
 	l.succeeds("sed -i /nope/d workers.toml"+replan, "[1/1]")
 	load.end(false)

@@ -167,6 +167,7 @@ func (co *company) checkBooks(c *client.Client, cu *customers) {
 	l.t.Logf("%d customers, %d acknowledged writes, %d cards charged, %d right balances in PostgreSQL",
 		len(cu.names), 4*len(cu.names), len(co.charges), right)
 	l.t.Logf("%d entries, %d webhooks (and %d repeats), %d rows in PostgreSQL", len(entries), len(co.events), co.repeats, rows)
+	l.t.Logf("requests for a charge, by host: %v", co.chargedBy)
 	if len(co.charges) != len(cu.names) || right != len(cu.names) || len(co.events) != len(entries) || rows != len(entries) {
 		l.t.Error("want one charge and one balance for each customer, and one webhook and one row for each entry")
 	}

@@ -20,6 +20,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 	"uuid"
 
@@ -35,6 +36,8 @@ type company struct {
 	l        *lab
 	database string
 	store    *s3test.Server
+	// storeIsDown makes the hosts' requests to the store fail.
+	storeIsDown atomic.Bool
 	// secrets is the workstation's folder with the signing secrets.
 	secrets string
 
@@ -42,14 +45,16 @@ type company struct {
 	events  map[uint64]string // the kinds of entries, by sequence number
 	repeats int
 	charges map[string]bool // by the top-up's id
-	senders map[string]int  // the number of requests by address
+	// chargedBy has the number of requests for a charge by address.
+	chargedBy map[string]int
+	senders   map[string]int // the number of requests by address
 }
 
 func (l *lab) openCompany() *company {
 	t := l.t
 	t.Helper()
 	co := &company{l: l, store: s3test.Start(t), events: map[uint64]string{}, charges: map[string]bool{}}
-	co.secrets, co.senders = "plan/secrets", map[string]int{}
+	co.secrets, co.senders, co.chargedBy = "plan/secrets", map[string]int{}, map[string]int{}
 	const password = "a \"b\" $c \\d `e` %f #g" // all that a shell or systemd might take for syntax
 	server := pgtest.Start(t)
 	server.Listen(t, gateway)
@@ -64,7 +69,15 @@ func (l *lab) openCompany() *company {
 	store, err := url.Parse(endpoint)
 	must(t, err)
 	certificate := l.trustedCertificate()
-	for port, handler := range map[string]http.Handler{"443": co, "9000": httputil.NewSingleHostReverseProxy(store)} {
+	proxy := httputil.NewSingleHostReverseProxy(store)
+	toStore := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if co.storeIsDown.Load() {
+			w.WriteHeader(http.StatusServiceUnavailable)
+			return
+		}
+		proxy.ServeHTTP(w, r)
+	})
+	for port, handler := range map[string]http.Handler{"443": co, "9000": toStore} {
 		listener, err := net.Listen("tcp", net.JoinHostPort(gateway, port))
 		must(t, err)
 		s := &httptest.Server{Listener: listener, Config: &http.Server{Handler: handler, ReadTimeout: time.Minute}}
@@ -125,6 +138,7 @@ func (co *company) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	case "/pay/charge":
 		co.charges[request.Data.ID] = true
+		co.chargedBy[sender]++
 	}
 	status := "not_found"
 	if co.charges[request.Data.ID] {

@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -69,8 +70,8 @@ func TestWholeGuide(t *testing.T) {
 	l.rebuild(l.hosts...)
 	l.work("rm plan/formed.json")
 	l.refusesToForm("the archive has a cluster")
-	l.on(l.hosts[0], `set -a; . /etc/ballast/archive.env; unset ${!BALLAST_*}
-runuser -u ballast -- ballastd restore $TARGET --config /etc/ballast/ballastd.toml`)
+	l.on(l.hosts[0], `export AWS_ENDPOINT_URL=https://10.77.0.254:9000 AWS_ACCESS_KEY_ID=%s AWS_SECRET_ACCESS_KEY=%s
+runuser -u ballast -- ballastd restore s3://ballast/bank --config /etc/ballast/ballastd.toml`, os.Getenv("S3_KEY"), os.Getenv("S3_SECRET"))
 	l.leader(c, l.hosts...)
 	if got, err := c.Account(l.ctx(), load.names[len(load.names)-1]); err != nil || got.Posted != threshold-spent+topUp {
 		t.Errorf("after the restore, the last customer has %v, %v", got, err)
@@ -112,7 +113,7 @@ for own in /etc/ballast*; do
   user=${own#/etc/}
   pgrep -u $user ballast > /dev/null || echo nothing runs as $user
   for file in $(find /etc/ballast* /var/lib/ballast -maxdepth 2 -type f); do
-    [[ $file == */$user/* && $file != *.env ]] || ! runuser -u $user -- test -r $file || echo $user can read $file
+    [[ $file == */$user/* ]] || ! runuser -u $user -- test -r $file || echo $user can read $file
   done
 done`)
 		if wrong != "" {

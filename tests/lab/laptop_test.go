@@ -101,12 +101,12 @@ func upgradeThroughAJumpHost(t *testing.T) {
 	released := filepath.Join(l.packages, packageName(releasedVersion))
 	l.succeeds("dpkg-deb -x "+released+" old; PATH=$PWD/old/usr/bin:$PATH; "+twoWorkers+planByName+" --workers workers.toml; "+issueAnna+
 		"; "+apply+" --package "+released+asNew, examined)
-	l.succeeds(apply, "nothing to do")
+	l.fails(apply, "run the ballast command of the same release")
 	c := l.planned()
 	l.prepareAccounts(c)
 	customers := l.signUp(c)
 	l.behindJumpHost()
-	l.succeeds(apply, "nothing to do")
+	l.succeeds(asReleased+apply, "nothing to do")
 	l.succeeds(apply+withPackage+" --raise-version", "restart ballastd (new program)", examined, noRoute)
 	co.worksGoOn(c)
 
@@ -124,7 +124,7 @@ mv ballastd.toml /root`)
 	t.Cleanup(func() { must(t, hung.thaw(l.ctx())) })
 	l.admit(l.addHost())
 	l.succeeds("ballast cluster plan --hosts a.example,e.example,c.example; "+apply+withPackage+" --remove node-2",
-		"withdraw reader/webhook, writer/topup, which node-2 had", "node-2 has left the plan", examined)
+		"withdraw worker/node-2, which node-2 had", "withdraw member/node-2", "node-2 has left the plan", examined)
 	co.worksGoOn(c)
 
 	// Its processes go on where they were, and then they start afresh.
@@ -133,7 +133,7 @@ mv ballastd.toml /root`)
 	before := co.requestsFrom(hung)
 	must(t, hung.powerOff())
 	l.boot(hung)
-	l.says(hung, "journalctl -b -u ballast-topup -u ballast-webhook | grep -c withdrawn > /dev/null && echo refused || true", "refused")
+	l.says(hung, "journalctl -b -u ballast-workers | grep -c withdrawn > /dev/null && echo refused || true", "refused")
 	co.worksGoOn(c)
 	if after := co.requestsFrom(hung); before == 0 || after != before {
 		t.Errorf("the former host had sent %d requests, and then %d more", before, after-before)
@@ -164,7 +164,7 @@ func TestApplyWithALostPlan(t *testing.T) {
 	l.succeeds("rm -r plan\n" + l.blockOf("runbooks/plan-lost.md") + "ballast cluster plan --workers workers.toml")
 	refusal, _ := l.attempt(apply, nil)
 	out := l.succeeds(apply+" "+regexp.MustCompile(`--overwrite \w+`).FindString(refusal), examined)
-	if strings.Contains(out, "SECRET") || strings.Contains(out, "env)") || l.on(l.hosts[0], "pgrep ballastd") != members {
+	if strings.Contains(out, "SECRET") || strings.Contains(out, "flags or env") || l.on(l.hosts[0], "pgrep ballastd") != members {
 		t.Error("a secret or a setting has changed, or a member was restarted")
 	}
 	l.work("grep -q operator/anna plan/members.toml")

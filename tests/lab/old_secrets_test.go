@@ -49,7 +49,7 @@ ballast token create forgotten --role operator > copy/forgotten.token`)
 	}
 	s.addDatabase(os.Getenv("DB_PASSWORD"))
 	s.addScript("the bucket's key",
-		`set -a; . $(ls copy/*/workers/archive/env | head -n 1); unset ${!BALLAST_*}; ballast archive list $TARGET`,
+		`eval export $(sed -n 's/^ *\(AWS_[A-Z_]*\) = /\1=/p' copy/node-1/workers/workers.toml); ballast archive list s3://ballast/bank`,
 		`(?i)access key|denied`)
 	s.addScript("the archive's identity", co.archive("verify")+" --identity first.agekey", `(?i)identit|encrypted`)
 	for _, worker := range []string{"topup", "webhook"} {

@@ -58,9 +58,9 @@ trial-restore.hosts = ["10.77.0.1"]' > workers.toml`)
 	l.says(h, "ballast archive list /srv/archive", "verified at")
 
 	l.work(`ballast certs renew --ca-dir plan/authority plan/node-1/member.crt
-ballast certs renew --ca-dir plan/authority plan/node-1/workers/archive/worker.crt
+ballast certs renew --ca-dir plan/authority plan/node-1/workers/worker.crt
 scp -r plan/node-1 root@10.77.0.1:`)
-	want := "UNIT ACTION ballastd reloaded ballast-archive restarted ballast-trial-restore unchanged"
+	want := "UNIT ACTION ballastd reloaded ballast-workers renewed"
 	if out := l.on(h, installCommand); !strings.Contains(strings.Join(strings.Fields(out), " "), want) {
 		t.Errorf("after a renewal:\n%s", out)
 	}
@@ -68,7 +68,7 @@ scp -r plan/node-1 root@10.77.0.1:`)
 
 	l.work(": > workers.toml")
 	l.carryOut(l.page()[1:])
-	if left := l.on(h, "pgrep -P 1 ballast; find /etc/ballast-* -type f"); left != member+"\n" {
+	if left := l.on(h, "pgrep -P 1 ballast; find /etc -type f -path '/etc/ballast-*'"); left != member+"\n" {
 		t.Errorf("want only the member's first process, %s, and no worker's files:\n%s", member, left)
 	}
 	load.end(false)

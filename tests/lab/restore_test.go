@@ -29,9 +29,6 @@ target = "https://10.77.0.254/pay"
 [webhook]
 target = "https://10.77.0.254/events"
 flags = "--kind all --separate-renewals"
-[postgres]
-target = "host=10.77.0.254 dbname=billing user=ballast"
-env.PGPASSWORD = '$DB_PASSWORD'
 TOML
 ballast cluster plan --workers workers.toml; ` + apply
 
@@ -46,7 +43,7 @@ func TestAllDisksAreLost(t *testing.T) {
 	co := l.openCompany()
 	db := pgtest.Session(t, co.database)
 	l.succeeds(l.blockOf("operating/deployment.md"), examined)
-	l.succeeds(moreWorkers, "start ballast-postgres")
+	l.succeeds(moreWorkers, "topup: new")
 	c := l.planned()
 	l.prepareAccounts(c)
 	for i := range callers {
@@ -63,6 +60,7 @@ func TestAllDisksAreLost(t *testing.T) {
 		l.letArchiveLag(c, co)
 		l.loseAllDisks()
 		sent := stop()
+		co.storeIsDown.Store(false)
 		inTables := debitsIn(l, db)
 
 		began, commands := time.Now(), strings.Split(strings.TrimSpace(l.blockOf("runbooks/restore-from-backup.md")), "\n")
@@ -137,13 +135,11 @@ func submit(ctx context.Context, c *client.Client, op *ballastv1.Operation) erro
 	return client.AsRefusal(op, results[0])
 }
 
-// letArchiveLag stops the archivers while the tables get about two seconds of load. The hosts do
+// letArchiveLag shuts the store while the tables get about two seconds of load. The hosts do
 // not fail at the same instant, so an archiver could otherwise upload everything.
 func (l *lab) letArchiveLag(c *client.Client, co *company) {
 	l.t.Helper()
-	for _, h := range l.hosts {
-		l.on(h, "! systemctl is-active ballast-archive || systemctl kill --signal STOP ballast-archive")
-	}
+	co.storeIsDown.Store(true)
 	pgtest.Await(l.t, co.database, fmt.Sprint("(SELECT sequence FROM ballast.position) > ", len(l.entries(c))+300))
 }
 

@@ -32,7 +32,7 @@ func TestUpgrade(t *testing.T) {
 		!strings.Contains(string(out), fmt.Sprint("applies versions up to ", fsm.SupportedVersion)) {
 		t.Fatalf("the cluster version was raised before any program went along: %v\n%s", err, out)
 	}
-	u := &upgrading{lab: l, load: load}
+	u := &upgrading{lab: l, to: secondVersion, goesOn: load.goesOn}
 	u.run(1) // and Ctrl-C
 	u.run(len(l.hosts))
 	if u.done[l.hosts[0]] != 1 || u.done[l.hosts[1]] != 1 || u.done[l.hosts[2]] != 1 {
@@ -59,12 +59,18 @@ func TestUpgrade(t *testing.T) {
 // upgrading does on the hosts what the command says.
 type upgrading struct {
 	*lab
-	load *load
-	done map[*host]int
+	// to is the version, and flags are further flags of the command.
+	to, flags string
+	// goesOn waits until the load has made progress.
+	goesOn func(after string)
+	done   map[*host]int
 }
 
 // instruction is what `ballast cluster upgrade` says of a host.
 var instruction = regexp.MustCompile(`^(\S+) still runs .*; on (\S+), run: (.*)$`)
+
+// forWorkers is what it says of a host's workers.
+var forWorkers = regexp.MustCompile(`^the worker .*; on (\S+), install \S+ and run: (.*)$`)
 
 // run runs the command until as many hosts as that have been upgraded: then it is interrupted,
 // unless those are all.
@@ -73,7 +79,7 @@ func (u *upgrading) run(hosts int) {
 	if u.done == nil {
 		u.done = map[*host]int{}
 	}
-	cmd := u.shell(u.ctx(), u.ballast("cluster upgrade --to "+secondVersion))
+	cmd := u.shell(u.t.Context(), operator+"exec ballast cluster upgrade --timeout 10m --to "+u.to+" "+u.flags)
 	told, err := cmd.StderrPipe()
 	must(u.t, err)
 	var out strings.Builder
@@ -81,6 +87,9 @@ func (u *upgrading) run(hosts int) {
 	must(u.t, cmd.Start())
 	for lines := bufio.NewScanner(told); lines.Scan(); {
 		u.t.Logf("ballast cluster upgrade: %s", lines.Text())
+		if m := forWorkers.FindStringSubmatch(lines.Text()); m != nil {
+			u.on(u.named(m[1]), "%s", m[2])
+		}
 		m := instruction.FindStringSubmatch(lines.Text())
 		if m == nil || u.done[u.named(m[1])] > 0 {
 			continue // it is said again where something else had to be waited for meanwhile
@@ -101,7 +110,7 @@ func (u *upgrading) run(hosts int) {
 // upgrade runs on a host what was said, in the directory that the packages were copied to.
 func (u *upgrading) upgrade(h *host, address, command string) {
 	u.t.Helper()
-	if h == nil || h.address != address {
+	if h == nil || h.address != address && nameOf(h.number) != address {
 		u.t.Fatalf("told to go to %q", address)
 	}
 	u.done[h]++
@@ -110,13 +119,15 @@ func (u *upgrading) upgrade(h *host, address, command string) {
 	if !ok || restart != "systemctl restart ballastd" {
 		u.t.Fatalf("told to run %q", command)
 	}
-	if out := u.on(h, "cd ~; %s", install); !strings.Contains(out, restart) {
+	out := u.on(h, "cd ~; %s", install)
+	u.t.Log(out)
+	if !strings.Contains(out, restart) {
 		u.t.Errorf("installing does not say what is left to do:\n%s", out)
 	}
 	if now := mainPID(u.lab, h); now != before {
 		u.t.Errorf("installing restarted the member: process %s, before %s", now, before)
 	}
 	u.on(h, "%s", restart)
-	u.load.goesOn("with " + h.name + " upgraded")
-	u.says(h, "/proc/$(systemctl show -P MainPID ballastd)/exe version", secondVersion)
+	u.goesOn("with " + h.name + " upgraded")
+	u.says(h, "/proc/$(systemctl show -P MainPID ballastd)/exe version", u.to)
 }
