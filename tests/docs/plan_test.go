@@ -24,7 +24,7 @@ func TestPlan(t *testing.T) {
 		return run(t, dir, env, "sh", "-c", "find plan -type f | sort | xargs sha256sum")
 	}
 	first := plan()
-	if again := plan(); again != first || strings.Count(first, "\n") != 25 {
+	if again := plan(); again != first || strings.Count(first, "\n") != 26 {
 		t.Fatalf("a second run changed what is there:\n%s\n%s", first, again)
 	}
 	if err := os.Remove(filepath.Join(dir, "plan/bank-2/ballastd.toml")); err != nil {

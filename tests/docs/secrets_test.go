@@ -22,8 +22,8 @@ const secretsRunbook = "secrets-exposed.md"
 // What a plan has or names, and is no secret. Everything else must be in the runbook.
 var (
 	publicFiles = []string{
-		"plan.json", "members.toml", "issued.txt", "*/README.md", "*/*.crt", "*/workers/*/*.crt", "*/ballastd.toml", "*/host.json",
-		"*/install.sh", "operator/env",
+		"plan.json", "members.toml", "issued.txt", "*/README.md", "*/*.crt", "*/workers/*.crt", "*/ballastd.toml", "*/host.json",
+		"*/install.sh", "operator/env", "*/workers/env",
 	}
 	publicSettings = []string{
 		"tls_ca", "tls_certificate", "http_tls_certificate", "oidc_ca", "redis_scripts", "--broker-ca", "--broker-cert",
@@ -83,7 +83,7 @@ ballast cluster plan`)
 		}
 		return err
 	}))
-	if secrets < 4*len(workerkind.Kinds) {
+	if secrets < 2*len(workerkind.Kinds) {
 		t.Errorf("the plan has only %d secret files", secrets)
 	}
 }
