@@ -57,6 +57,9 @@ func (m *Move) Back(ctx context.Context, c *client.Client, dryRun bool) (b Booke
 		return b, err
 	}
 	if m.learn(last); m.serving == Postgres {
+		if m.lacks(last) {
+			return b, m.errUnsettledSwitch()
+		}
 		return b, ErrPostgresServes
 	}
 	if err := m.book(ctx, m.feedOf(c), &b); err != nil {
@@ -77,14 +80,13 @@ func (m *Move) Back(ctx context.Context, c *client.Client, dryRun bool) (b Booke
 		err = m.book(ctx, m.feedOf(c), &b)
 	}
 	if err == nil {
-		err = m.listDifferences(ctx, c, last)
-	}
-	if err == nil {
-		m.serving = Postgres
-		err = m.commit(ctx)
+		err = m.letPostgresServe(ctx, last)
 	}
 	if err != nil {
 		return b, fmt.Errorf("writes may be stopped on both sides. Run the command again, with --without-ballast if Ballast is down: %w", err)
+	}
+	if err := m.listLost(ctx, c, last); err != nil {
+		return b, err
 	}
 	return b, m.list(ctx, &b, true)
 }
@@ -97,15 +99,17 @@ func (m *Move) BackWithoutBallast(ctx context.Context, dryRun bool) (b Booked, _
 		return b, err
 	}
 	if m.learn(last); m.serving == Postgres {
-		if !dryRun { // programs may know of a switch that a restore has taken from the sink's tables too
-			err = m.exec(ctx, "UPDATE ballast_move.state SET left_at = coalesce(left_at, greatest(clock_timestamp(), switched_at))")
+		// Programs may know of a switch that a restore has taken from the sink's tables too.
+		now, err := m.nextTime(ctx, last)
+		if err == nil && !dryRun {
+			err = m.exec(ctx, "UPDATE ballast_move.state SET left_at = $1", now)
 		}
 		return b, cmp.Or(err, ErrPostgresServes)
 	}
 	err = m.book(ctx, m.sinkTables(&b), &b)
 	if err == nil && !dryRun {
 		var now time.Time
-		if now, err = m.nextTime(ctx); err == nil {
+		if now, err = m.nextTime(ctx, last); err == nil {
 			m.serving, m.leftAt = Postgres, &now
 			err = m.commit(ctx)
 		}
@@ -150,11 +154,10 @@ func (m *Move) Settle(ctx context.Context, c *client.Client, force bool) (b Book
 	if err := m.book(ctx, m.feedOf(c), &b); err != nil {
 		return b, err
 	}
-	if err := m.listDifferences(ctx, c, last); err != nil {
+	if err := m.letPostgresServe(ctx, last); err != nil {
 		return b, err
 	}
-	m.leftAt = nil
-	if err := m.commit(ctx); err != nil {
+	if err := m.listLost(ctx, c, last); err != nil {
 		return b, err
 	}
 	return b, m.list(ctx, &b, false)

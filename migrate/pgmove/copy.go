@@ -137,7 +137,7 @@ func (k *copier) checkSettled(ctx context.Context) (err error) {
 	case k.isOverruled(last):
 		return errLacksSwitch
 	case k.lacks(last) && k.position != nil:
-		return fmt.Errorf("nothing was changed, because ledger %s has served after a switch that this database lacks. %s", k.ledger, settleFirst)
+		return k.errUnsettledSwitch()
 	case report.IsFenced(k.standby):
 		if k.lacks(last) { // the ledger was used before this move, as in a rehearsal
 			k.switchedAt = last.at

@@ -22,6 +22,9 @@ import (
 
 const rowsAtOnce = 20_000
 
+// secondSide ends the id of a transfer's second row.
+const secondSide = "/to"
+
 // incoming collects the rows of one transaction.
 type incoming struct {
 	*Move
@@ -86,7 +89,7 @@ func (in *incoming) addRows(ctx context.Context, e *ballastv1.Entry) error {
 			int64(e.GetSequence()), id, account, amount.Format(units, e.GetScale()), kindOf(e, units), spender, e.GetReference(), at,
 			automatic, undoes,
 		})
-		id += "/to" // the second side of a transfer
+		id += secondSide
 	}
 	return nil
 }
@@ -204,10 +207,10 @@ func (m *Move) setAside(ctx context.Context, refusable []int64, b *Booked) error
 		FROM ballast_move.incoming i JOIN ballast_move.changes c ON c.id::text = i.id GROUP BY 1
 	), taken AS (
 		DELETE FROM ballast_move.incoming
-		WHERE entry IN (SELECT entry FROM known UNION ALL SELECT unnest($3::bigint[]))
-			OR automatic AND $1 AND at > coalesce($2::timestamptz, '-infinity') RETURNING *
+		WHERE entry IN (SELECT entry FROM known UNION ALL SELECT unnest($2::bigint[])) OR automatic AND $1 RETURNING *
 	), listed AS (
-		INSERT INTO ballast_move.unbooked SELECT taken.*, CASE WHEN automatic THEN 'Ballast has booked this by itself while PostgreSQL served'
+		INSERT INTO ballast_move.unbooked SELECT taken.*, CASE
+			WHEN automatic THEN 'Ballast has booked this by itself, perhaps while PostgreSQL served'
 			WHEN split THEN 'PostgreSQL has this id. If this is the rest of a refund, book it under another id'
 			WHEN same IS NULL THEN 'PostgreSQL may have refused a repeat' ELSE 'PostgreSQL has this id with another account or amount' END
 		FROM taken LEFT JOIN known USING (entry) WHERE same IS NOT TRUE OR split
@@ -216,7 +219,7 @@ func (m *Move) setAside(ctx context.Context, refusable []int64, b *Booked) error
 		return err
 	}
 	var repeats int
-	err := m.conn.QueryRow(ctx, sql, m.serving == Postgres, m.leftAt, refusable).Scan(&repeats)
+	err := m.conn.QueryRow(ctx, sql, m.serving == Postgres, refusable).Scan(&repeats)
 	b.Repeats += repeats
 	return err
 }

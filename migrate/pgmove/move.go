@@ -41,7 +41,7 @@ type state struct {
 	position *client.Position
 	// switchedAt is the time of the newest switch that PostgreSQL knows of.
 	switchedAt time.Time
-	// leftAt is when PostgreSQL began to serve again, or nil once that is settled.
+	// leftAt is the time up to which a way back overrules every switch, or nil once it is settled.
 	leftAt *time.Time
 }
 

@@ -38,6 +38,9 @@ type sentID struct {
 // isPaymentSQL is true for the payments in ballast_move.changes.
 const isPaymentSQL = "((payment OR refunded <> 0) AND amount > 0)"
 
+// broughtSQL has the changes whose ids a switch brings.
+const broughtSQL = "ballast_move.changes WHERE id IS NOT NULL AND (payment OR recent OR " + isPaymentSQL + ")"
+
 // readChanges returns the payments and the recent ids that the ledger does not have yet.
 func (k *copier) readChanges(ctx context.Context) (changes []change, _ error) {
 	paymentsRead := 0
@@ -69,7 +72,7 @@ func (k *copier) readChanges(ctx context.Context) (changes []change, _ error) {
 	const query = `id::text, (amount < 0)::text, account::text,
 		CASE WHEN ` + isPaymentSQL + ` THEN greatest(amount - abs(coalesce(refunded, 0)), 0)::text END,
 		(refunded <> 0)::text
-		FROM ballast_move.changes WHERE id IS NOT NULL AND (payment OR recent OR ` + isPaymentSQL + `)`
+		FROM ` + broughtSQL
 	err := k.eachRow(ctx, "changes", query, func(cells [][]byte) (err error) {
 		c := change{id: string(cells[0])}
 		if w := k.wallets[string(cells[2])]; cells[3] != nil && w != nil && w.readIn == k.pass {

@@ -125,7 +125,8 @@ func refuseLacking(ids []string) error {
 		return nil
 	}
 	return fmt.Errorf("PostgreSQL still serves, because the ledger can charge back %s that ballast_move.changes lacks or does not mark. "+
-		"Let the view show each one as a payment, and let its column refunded say how much has gone back: %q",
+		"Let the view show each one as a payment, and let its column refunded say how much has gone back. "+
+		"If the view leaves old payments out, give it a fixed date. The payments: %q",
 		render.Count(len(ids), "payment", "payments"), ids[:min(len(ids), maxListed)])
 }
 

@@ -10,7 +10,6 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/ballastdb/ballast/client"
-	"github.com/ballastdb/ballast/client/amount"
 	"github.com/ballastdb/ballast/internal/limits"
 	"github.com/ballastdb/ballast/internal/postgres"
 )
@@ -25,6 +24,10 @@ const switchedAt = recordPrefix + "switched at "
 
 var errLacksSwitch = errors.New("nothing was changed, because Ballast serves, and this database lacks the switch. A restore, a failover " +
 	"or a failed commit can cause that. If your programs use this database, run ballast postgres move back, and then switch again")
+
+func (m *Move) errUnsettledSwitch() error {
+	return fmt.Errorf("nothing was changed, because ledger %s has served after a switch that this database lacks. %s", m.ledger, settleFirst)
+}
 
 // lastSwitch is the newest switch that the ledger's history has.
 type lastSwitch struct {
@@ -70,11 +73,11 @@ func parseSwitch(reference string, open bool) (_ lastSwitch, found bool) {
 	return lastSwitch{at, open}, true
 }
 
-// nextTime returns PostgreSQL's time. It is after all recorded times, even if the clock was set
-// back.
-func (m *Move) nextTime(ctx context.Context) (now time.Time, _ error) {
-	err := m.conn.QueryRow(ctx, `SELECT greatest(clock_timestamp(), greatest(switched_at, left_at) + interval '1 microsecond')
-		FROM ballast_move.state`).Scan(&now)
+// nextTime returns PostgreSQL's time. It is after a switch and all recorded times, even if the
+// clock was set back.
+func (m *Move) nextTime(ctx context.Context, s lastSwitch) (now time.Time, _ error) {
+	err := m.conn.QueryRow(ctx, `SELECT greatest(clock_timestamp(), greatest(switched_at, left_at, $1) + interval '1 microsecond')
+		FROM ballast_move.state`, s.at).Scan(&now)
 	return now.UTC(), err
 }
 
@@ -95,31 +98,12 @@ func (m *Move) learn(s lastSwitch) {
 	}
 }
 
-// listDifferences compares the booked table with the ledger on standby, if PostgreSQL lacks a
-// switch. The table then also lacks its own last changes before that switch. The ledger has those
-// only as copied balances, which the next copy would erase.
-func (m *Move) listDifferences(ctx context.Context, c *client.Client, s lastSwitch) error {
-	if !m.lacks(s) {
-		return nil
+// letPostgresServe commits the bookings of a ledger on standby. If PostgreSQL lacks a switch, it
+// records that switch only with the list of what was lost, so no copy can come first.
+func (m *Move) letPostgresServe(ctx context.Context, s lastSwitch) error {
+	m.serving, m.leftAt = Postgres, nil
+	if m.lacks(s) {
+		m.leftAt = &s.at // programs that have heard of the switch return to the table
 	}
-	m.switchedAt = s.at
-	var accounts, balances []string
-	for a, err := range c.ListAccounts(ctx, client.Filter{Ledger: m.ledger}) {
-		if err != nil {
-			return fmt.Errorf("cannot compare the table with the ledger: %w", err)
-		}
-		if a.GetParent() == "" {
-			accounts, balances = append(accounts, a.GetId()), append(balances, amount.Format(a.GetPosted(), a.GetScale()))
-		}
-	}
-	// A difference has no entry. Its negative number keeps it apart from the other rows.
-	return m.exec(ctx, `INSERT INTO ballast_move.unbooked (entry, id, account, amount, kind, reference, at, automatic, why)
-		SELECT -n, gen_random_uuid(), account, missing, 'difference', '', now(), false,
-			'the ledger minus the table, which has lost a switch'
-		FROM (SELECT n, l.account, w.account IS NULL AS is_new,
-				l.balance::numeric - coalesce(round(w.balance::numeric, scale(l.balance::numeric)), 0) - coalesce(u.amount, 0) AS missing
-			FROM unnest($1::text[], $2::text[]) WITH ORDINALITY l (account, balance, n)
-			LEFT JOIN ballast_move.balances w ON w.account::text = l.account
-			LEFT JOIN (SELECT account, sum(amount) AS amount FROM ballast_move.unbooked GROUP BY 1) u ON u.account = l.account
-		) compared WHERE missing <> 0 OR is_new`, accounts, balances)
+	return m.commit(ctx)
 }

@@ -1,6 +1,7 @@
 package pgmove
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/postgres"
 	"github.com/ballastdb/ballast/internal/wait"
+	"github.com/ballastdb/ballast/views/report"
 )
 
 // Switched is the outcome of a switch.
@@ -22,11 +24,17 @@ type Switched struct {
 	StoppedSeconds float64 `json:"stopped_seconds"`
 }
 
+var errNeitherServes = errors.New("neither side serves: this database sends programs to Ballast, but the ledger is on standby. " +
+	"A restore of either side can cause that. Run ballast postgres move back, and then switch again")
+
 // Switch lets Ballast serve. It copies while PostgreSQL serves, and then once more while the
 // writers wait. If that would take longer than maxStop, PostgreSQL goes on serving.
 func (m *Move) Switch(ctx context.Context, c *client.Client, maxStop time.Duration, ignoreReplicas bool) (s Switched, _ error) {
 	r := &replicas{Move: m, ignore: ignoreReplicas}
 	if m.serving == Ballast {
+		if standby, err := m.readStandby(ctx, c); err != nil || report.IsFenced(standby) {
+			return s, cmp.Or(err, errNeitherServes)
+		}
 		return Switched{Ledger: m.ledger, Warnings: []string{}, Already: true}, r.confirm(ctx)
 	}
 	k, err := m.newCopier(ctx, c)
@@ -51,7 +59,7 @@ func (m *Move) Switch(ctx context.Context, c *client.Client, maxStop time.Durati
 	if err := k.copyDuringStop(ctx, since, maxStop); err != nil {
 		return s, err
 	}
-	if m.switchedAt, err = m.nextTime(ctx); err != nil {
+	if m.switchedAt, err = m.nextTime(ctx, lastSwitch{}); err != nil {
 		return s, err
 	}
 	// The ledger opens first, because its refusals are final.

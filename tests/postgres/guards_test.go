@@ -1,6 +1,7 @@
 package postgrestests
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -126,4 +127,20 @@ func TestGoingBackAndSettling(t *testing.T) {
 	s.run(settleCommand, 1, "--force")
 	s.run(settleCommand+" --force", 0, "Booked 1 change")
 	s.wantSQL("SELECT cents FROM wallets WHERE id = 1", "3700")
+}
+
+func TestBookMeetsDeferredConstraints(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, 1, oneMember)
+	s.prepare()
+	const audit = `CREATE OR REPLACE FUNCTION audit() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+		IF NEW.cents <> (SELECT sum(cents) - %d FROM changes WHERE wallet = NEW.id) THEN RAISE 'the audit has failed'; END IF;
+		RETURN NULL; END $$`
+	s.do(fmt.Sprintf(audit, 2000),
+		"CREATE CONSTRAINT TRIGGER audit AFTER UPDATE ON wallets INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION audit()")
+	s.step(switchCommand, "Ballast serves")
+	s.run("ballast credit 1 4.00", 0)
+	s.step(backCommand, "Booked 1 change")
+	s.do(fmt.Sprintf(audit, 0))
+	s.run(switchCommand, 1, "no way back", "the audit has failed")
 }

@@ -154,3 +154,17 @@ func TestIncomingNamesWhatARowUndoes(t *testing.T) {
 		})
 	}
 }
+
+func TestAViewOfTheLastPaymentsNeedsAFixedDate(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, 2, oneMember)
+	s.prepare()
+	const window = `CREATE OR REPLACE VIEW ballast_move.changes AS SELECT * FROM ballast_move.every
+		WHERE id IN (SELECT id FROM changes WHERE at > %s)`
+	s.do("ALTER VIEW ballast_move.changes RENAME TO every", fmt.Sprintf(window, "now() - interval '120 days'"))
+	s.step(copyCommand, "2 past payments")
+	s.do("UPDATE changes SET at = now() - interval '121 days' WHERE id = 'old-1'")
+	s.run(switchCommand, 1, "old-1", "fixed date")
+	s.do(fmt.Sprintf(window, "'2020-01-01'"))
+	s.step(switchCommand, "Ballast serves")
+}

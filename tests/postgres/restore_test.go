@@ -1,8 +1,11 @@
 package postgrestests
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/ballastdb/ballast/internal/testing/pgtest"
 	"github.com/ballastdb/ballast/internal/testing/testcheck"
@@ -129,4 +132,115 @@ func TestAMoveCanBeginOnALedgerThatHasServed(t *testing.T) {
 	s.startSink()
 	s.step(copyCommand)
 	s.step(switchCommand, "Ballast serves")
+}
+
+const unbookedSQL = `SELECT string_agg(concat_ws(' ', kind, nullif(id, CASE kind WHEN 'difference' THEN id END), account,
+	trim_scale(amount)), ', ' ORDER BY account, kind) FROM ballast_move.unbooked`
+
+func TestWhatARestoredTableHasServedIsNoDifference(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct{ before, after string }{
+		"without Ballast":            {leaveCommand, settleCommand},
+		"before programs have heard": {"true", backCommand},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newShop(t, 4, oneMember)
+			s.prepare()
+			s.do("SELECT apply('copied', 4, -100, 'charge')")
+			s.step(copyCommand)
+			restore := s.backUp()
+			s.do("SELECT apply('lost', 1, -700, 'charge')")
+			s.step(switchCommand, "Ballast serves")
+			s.run(`set -e; ballast hold create 3 1.00 --id running; ballast charge 4 2.00 --hold ended; ballast transfer 4 2 1.00 --id present
+				ballast credit 4 3.00 --id repeated`, 0)
+			restore()
+			s.startSink()
+			s.awaitSink("repeated")
+			s.run(c.before, 0)
+			// The first charge is as high as the lost one, so the balances of that wallet are equal.
+			s.do(`SELECT apply('new-job', 1, -700, 'charge'), apply('new-payment', 2, 2500, 'payment'), apply('running', 3, -50, 'charge'),
+				apply('repeated', 4, 300, 'payment')`)
+			s.run(c.after, 5)
+			s.wantSQL(unbookedSQL, "difference 1 -7")
+			s.wantSQL(balancesSQL, "2300 5600 2950 2900")
+		})
+	}
+}
+
+func TestALostPaymentIsListedUnderItsID(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, 2, oneMember)
+	s.prepare()
+	s.step(copyCommand)
+	s.do("DELETE FROM wallets WHERE id = 2", "DELETE FROM changes WHERE wallet = 2")
+	restore := s.backUp()
+	s.do("SELECT apply('pi-1', 1, 2500, 'payment'), apply('job', 1, -700, 'charge')")
+	s.step(switchCommand, "Ballast serves")
+	restore()
+	s.run(backCommand, 5)
+	s.wantSQL(unbookedSQL, "difference 1 -7, payment pi-1 1 25, difference 2 0")
+	s.do(strings.Replace(s.sql[decideSQL], "id IN ('order-17', 'order-19')", "amount <> 0", 1))
+	s.do("SELECT apply('pi-1', 1, 2500, 'payment')") // a redelivery
+	s.wantSQL(balancesSQL, "4800")
+	s.startSink()
+	s.step(switchCommand, "Ballast serves")
+}
+
+func TestARestoreThatForgetsAWayBack(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct{ before, command, says string }{
+		"and the switch": {copyCommand, backCommand, "move settle"},
+		"alone":          {switchCommand, switchCommand, "move back"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newShop(t, 1, oneMember)
+			s.prepare()
+			s.step(c.before)
+			restore := s.backUp()
+			s.step(switchCommand, "Ballast serves")
+			s.run("ballast credit 1 4.00 --id kept", 0)
+			s.step(backCommand, "PostgreSQL serves")
+			restore()
+			s.run(c.command, 1, c.says)
+			s.run("ballast postgres "+c.says, 0, "Booked 1 change")
+			s.wantSQL(balancesSQL, "3400")
+		})
+	}
+}
+
+// followsTableSQL is the condition under which programs that have heard of a switch use the table.
+const followsTableSQL = "SELECT serving = 'postgres' AND coalesce(left_at, switched_at) >= '%s' FROM ballast_move.state"
+
+func TestAWayBackOverrulesASecondSwitch(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, 1, oneMember)
+	s.prepare()
+	s.step(switchCommand, "Ballast serves")
+	s.step(leaveCommand, "PostgreSQL serves")
+	restore := s.backUp()
+	s.step(settleCommand)
+	began := time.Now()
+	s.step(switchCommand, "Ballast serves")
+	restore()
+	s.step(leaveCommand, "PostgreSQL serves")
+	s.wantSQL(fmt.Sprintf(followsTableSQL, began.Format(time.RFC3339Nano)), "true")
+}
+
+func TestAWayBackOverrulesASwitchFromAFasterClock(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, 1, oneMember)
+	s.prepare()
+	s.step(copyCommand)
+	restore := s.backUp()
+	s.do("UPDATE ballast_move.state SET switched_at = '2100-01-01'") // the next switch is later still
+	s.step(switchCommand, "Ballast serves")
+	s.run("ballast credit 1 4.00 --id kept", 0)
+	restore()
+	s.startSink()
+	s.awaitSink("kept")
+	s.step(leaveCommand, "Booked 1 change")
+	s.wantSQL(fmt.Sprintf(followsTableSQL, "2100-01-01"), "true")
+	s.step(settleCommand)
 }
