@@ -96,11 +96,13 @@ func (k *copier) copyDuringStop(ctx context.Context, since time.Time, maxStop ti
 	return err
 }
 
-// trialSQL makes a payment with a partial refund and a partial dispute, for any one wallet.
+// trialSQL makes a payment with a partial refund and a partial dispute. The table may refuse that
+// for a closed wallet, so it prefers a wallet with money, and a repeat tries another wallet.
 const trialSQL = `INSERT INTO ballast_move.incoming (entry, id, account, amount, kind, reference, at, automatic, undoes)
 	SELECT entry, CASE kind WHEN 'payment' THEN payment ELSE gen_random_uuid() END, account, amount, kind, '', now(), false,
 		CASE WHEN kind <> 'payment' THEN payment END
-	FROM (SELECT account::text, gen_random_uuid() AS payment FROM ballast_move.balances LIMIT 1) wallet,
+	FROM (SELECT account::text, gen_random_uuid() AS payment FROM ballast_move.balances
+		ORDER BY balance::numeric > 0 DESC NULLS LAST, random() LIMIT 1) wallet,
 		(VALUES (1, 7, 'payment'), (2, -1, 'reversal'), (3, -2, 'chargeback')) trial (entry, amount, kind)`
 
 // checkBook tries the function that only a way back needs, while a mistake in it is harmless.
@@ -115,7 +117,7 @@ func (k *copier) checkBook(ctx context.Context) error {
 	}
 	if err != nil {
 		return fmt.Errorf("nothing was changed, because there would be no way back. A trial with a payment of 7, "+
-			"a refund of 1 and a dispute of 2 has failed: %w", err)
+			"a refund of 1 and a dispute of 2 has failed for a random wallet: %w", err)
 	}
 	return k.exec(ctx, "ROLLBACK")
 }

@@ -144,3 +144,12 @@ func TestBookMeetsDeferredConstraints(t *testing.T) {
 	s.do(fmt.Sprintf(audit, 0))
 	s.run(switchCommand, 1, "no way back", "the audit has failed")
 }
+
+func TestTheTrialAvoidsEmptyWallets(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, 50, oneMember)
+	s.prepare()
+	s.do("DELETE FROM wallets", "INSERT INTO wallets SELECT n, n / 50 FROM generate_series(1, 50) n",
+		"ALTER TABLE wallets ADD CONSTRAINT closed CHECK (id = 50 OR cents = 0)")
+	s.step(switchCommand, "Ballast serves")
+}

@@ -244,3 +244,39 @@ func TestAWayBackOverrulesASwitchFromAFasterClock(t *testing.T) {
 	s.wantSQL(fmt.Sprintf(followsTableSQL, "2100-01-01"), "true")
 	s.step(settleCommand)
 }
+
+func TestASwitchThatPostgresCannotCommitLosesNothing(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, 2, oneMember)
+	s.prepare()
+	s.do("ALTER TABLE ballast_move.state ADD CONSTRAINT fails CHECK (serving <> 'ballast')")
+	s.run(switchCommand, 1, "has not confirmed")
+	s.do("ALTER TABLE ballast_move.state DROP CONSTRAINT fails", "SELECT apply('before-hearing', 1, 900, 'payment')")
+	s.run("ballast charge 1 2.00 --hold after-hearing", 0)
+	s.run(switchCommand, 1, "move back")
+
+	// The list of losses fails too, after the table has begun to serve.
+	s.do("ALTER VIEW ballast_move.changes RENAME recent TO other")
+	s.run(backCommand, 1, "PostgreSQL serves, but", "move settle")
+	s.do("ALTER VIEW ballast_move.changes RENAME other TO recent", "SELECT apply('meanwhile', 2, -100, 'charge')")
+	s.run(copyCommand, 1, "move settle")
+	s.step(settleCommand, "Booked 0 changes")
+	s.step(switchCommand, "Ballast serves")
+	s.run("ballast balance 1 2", 0, "37.00", "29.00")
+}
+
+func TestSettlingListsWhatBallastHasBookedByItself(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, 1, oneMember)
+	s.prepare()
+	s.step(switchCommand, "Ballast serves")
+	s.sink.Kill()
+	s.step(leaveCommand)
+	s.run("ballast grant create 1 5.00 --free --id gift --expires 1s", 0)
+	testcheck.Within(patience).Eventually(t, "the expiry", func() bool {
+		account, err := s.client.Account(t.Context(), "1")
+		return err == nil && account.GetPosted() == 3000
+	})
+	s.step(leaveCommand) // a repeat moves the time of the way back
+	s.run(settleCommand, 5, "-5.00", "by itself")
+}
