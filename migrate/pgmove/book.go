@@ -81,7 +81,7 @@ func (m *Move) runBook(ctx context.Context, b *Booked, checks ...bookCheck) erro
 			return err
 		}
 	}
-	// Deferred constraints are checked after the whole function, also in a trial that never commits.
+	// Deferred constraints are checked after the whole function, also in a trial that rolls back.
 	const sql = "SET CONSTRAINTS ALL DEFERRED; SELECT ballast_move.book(); SET CONSTRAINTS ALL IMMEDIATE; TRUNCATE ballast_move.incoming"
 	if err := m.exec(ctx, sql); err != nil {
 		return fmt.Errorf("ballast_move.book has failed, so its changes were rolled back. Correct the function or the table, "+

@@ -85,7 +85,8 @@ func (k *comparison) readTable(ctx context.Context) error {
 	return err
 }
 
-// readLedger reads the balances, and all history that is kept.
+// readLedger reads the balances, and all history that is kept. A recent row whose entry has expired
+// counts as new, so its amount is listed as a difference.
 func (k *comparison) readLedger(ctx context.Context, c *client.Client) error {
 	for a, err := range c.ListAccounts(ctx, client.Filter{Ledger: k.ledger}) {
 		if err != nil {

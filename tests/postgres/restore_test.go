@@ -158,7 +158,7 @@ func TestWhatARestoredTableHasServedIsNoDifference(t *testing.T) {
 			s.startSink()
 			s.awaitSink("repeated")
 			s.run(c.before, 0)
-			// The first charge is as high as the lost one, so the balances of that wallet are equal.
+			// The first charge is as high as the lost one, so both sides have the same balance.
 			s.do(`SELECT apply('new-job', 1, -700, 'charge'), apply('new-payment', 2, 2500, 'payment'), apply('running', 3, -50, 'charge'),
 				apply('repeated', 4, 300, 'payment')`)
 			s.run(c.after, 5)
