@@ -26,10 +26,16 @@ func (r *Run) planRestoreInPlace(ctx context.Context, what restoration) error {
 				"Stop the members, and move each member's folder named data away", data)
 		}
 	}
-	for _, a := range r.cluster.StatusOfAll(ctx) {
-		if a.Status == nil {
-			return fmt.Errorf("%s does not answer. First start the blank members: %s", a.Endpoint, r.inPlaceAdvice())
+	err := r.await(ctx, func() error {
+		for _, a := range r.cluster.StatusOfAll(ctx) {
+			if a.Status == nil {
+				return fmt.Errorf("%s does not answer. Start the blank members: %s", a.Endpoint, r.inPlaceAdvice())
+			}
 		}
+		return nil
+	})
+	if err != nil {
+		return err
 	}
 	first := r.Plan.MemberName(r.Plan.Numbers[0])
 	r.add(first, what.action, func(ctx context.Context) error {

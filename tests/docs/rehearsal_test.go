@@ -30,7 +30,7 @@ func TestRehearsal(t *testing.T) {
 		if i == 1 {
 			script += afterApply + "cp plan/operator/ca.crt .\n"
 			for _, b := range blocks(t, "security.md") { // the service's variables stay out of the operator's shell
-				script += "(\n" + local.Replace(b.Text) + ")\n"
+				script += "(\n" + strings.ReplaceAll(local.Replace(b.Text), "usd", "other") + ")\n"
 			}
 		}
 	}

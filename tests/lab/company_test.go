@@ -133,6 +133,7 @@ func (co *company) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case "/events":
 		if co.events[request.Data.Sequence] != "" {
 			co.repeats++
+			co.l.t.Logf("entry %d has come again, from %s", request.Data.Sequence, sender)
 		}
 		co.events[request.Data.Sequence] = request.Type
 		return

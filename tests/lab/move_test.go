@@ -63,9 +63,10 @@ func (m *move) wantUnits(first string, processes int) {
 		}
 		return nil
 	})
-	m.t.Logf("%d processes, with %s KiB of their own memory", processes, m.memoryOfWorkers())
+	m.t.Logf("%d processes; the hosts' workers have %s KiB of their own memory", processes, m.memoryOfWorkers())
 	m.co.mu.Lock()
 	defer m.co.mu.Unlock()
+	m.t.Logf("%d events have come twice so far", m.co.repeats)
 	if n := m.co.chargedBy[m.hosts[0].address]; n > 0 {
 		m.t.Errorf("the stopped top-up worker has charged %d cards", n)
 	}
