@@ -107,7 +107,7 @@ func (r *Run) moveToHostCertificates(ctx context.Context) error {
 		return nil
 	})
 	if err == nil {
-		err = r.handOver(ctx, clusterplan.ToRole(r.written.Folders))
+		err = r.handOver(ctx, r.written.ToRole)
 	}
 	if err != nil {
 		return err

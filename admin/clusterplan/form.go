@@ -88,9 +88,7 @@ func (f *Former) Form(ctx context.Context) (cluster Cluster, err error) {
 	}
 	raised := slices.ContainsFunc(answers, func(a client.MemberStatus) bool { return a.Status.GetClusterVersion() >= feature.WorkerRole })
 	if f.plan.HostCertificates && !raised && len(f.workers) > 0 {
-		f.Say(fmt.Sprintf("warning: no worker runs, and nothing is archived, because the workers' certificates need cluster version %d. "+
-			"Finish any restore first. Then read the notes on upgrading, and run: ballast cluster apply %s --raise-version",
-			feature.WorkerRole, f.Dir))
+		f.Say(f.raiseAdvice())
 		return cluster, nil
 	}
 	if f.ByHand && raised {
@@ -101,6 +99,16 @@ func (f *Former) Form(ctx context.Context) (cluster Cluster, err error) {
 		return cluster, err
 	}
 	return cluster, f.awaitWorkers(ctx, f.client.Operator().Workers)
+}
+
+// raiseAdvice is for a cluster that was restored from data of a version without the role worker.
+func (f *Former) raiseAdvice() string {
+	commands := "ballast cluster apply " + f.Dir + " --raise-version"
+	if f.ByHand || f.plan.InPlace {
+		commands = "ballast cluster raise-version && ballast cluster form " + f.Dir
+	}
+	return fmt.Sprintf("warning: no worker runs, and nothing is archived, because the workers' certificates need cluster version %d. "+
+		"Finish any restore first. Then read the notes on upgrading, and run: %s", feature.WorkerRole, commands)
 }
 
 func (f *Former) open() (err error) {

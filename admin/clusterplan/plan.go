@@ -138,6 +138,8 @@ type Result struct {
 	OfSections []string `json:"-"`
 	// Successions have the owners that the planned sinks must get.
 	Successions []Succession `json:"-"`
+	// ToRole is what Successions will be once the plan has HostCertificates.
+	ToRole []Succession `json:"-"`
 	// Renewable is the first end of the certificates that Options.Renew would extend, or zero.
 	Renewable time.Time `json:"-"`
 	// HasAuthority means that the plan can issue certificates.
@@ -228,7 +230,7 @@ func Write(o Options) (Result, error) {
 		return Result{}, err
 	}
 	w.findValid()
-	w.Successions, w.HasAuthority = w.successions(), w.hasAuthority()
+	w.Successions, w.ToRole, w.HasAuthority = w.successions(workers), toRole(workers), w.hasAuthority()
 	err = w.putJSON(planFile, w.Plan)
 	return w.Result, err
 }

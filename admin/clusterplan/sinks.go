@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 
@@ -27,9 +28,9 @@ func (s Succession) takes(sink *ballastv1.Sink) bool {
 
 // successions returns the owners that the planned sinks must have. They hold for every run, because
 // a restore can bring an earlier owner back.
-func (w *writer) successions() (all []Succession) {
+func (w *writer) successions(workers Workers) (all []Succession) {
 	if w.HostCertificates {
-		return ToRole(w.Folders)
+		return toRole(workers)
 	}
 	for _, k := range workerkind.Kinds {
 		if name := w.successor(k.Role, k.Service).Name; k.HasPosition && name != k.Service {
@@ -64,10 +65,10 @@ func HandOver(ctx context.Context, c *client.Client, s Succession, say func(stri
 	return err
 }
 
-// ToRole returns the successions that give the sinks of these folders to the role worker.
-func ToRole(folders []Folder) (all []Succession) {
+// toRole returns the successions that give these workers' sinks to the role worker.
+func toRole(workers Workers) (all []Succession) {
 	for _, k := range workerkind.Kinds {
-		if k.HasPosition && slices.ContainsFunc(folders, func(f Folder) bool { return f.Has(k.Service) }) {
+		if _, planned := workers[k.Service]; planned && k.HasPosition {
 			all = append(all, Succession{k.Name, tlsauth.WorkersOwner})
 		}
 	}
@@ -78,15 +79,19 @@ func ToRole(folders []Folder) (all []Succession) {
 // reports whether the hosts must get their folders again. The old certificates are withdrawn only
 // in a second step, so that each running sink can save its position.
 func (f *Former) afterRaise(ctx context.Context) (changed bool, err error) {
+	for _, s := range toRole(f.workers) {
+		if err := HandOver(ctx, f.client, s, f.Say); err != nil {
+			return false, err
+		}
+	}
+	issued := slices.Concat(slices.Collect(maps.Values(f.plan.Issued))...)
+	if f.plan.HostCertificates && !slices.ContainsFunc(issued, func(id string) bool { return IsOfSection(id) && !in(f.plan.Retired...)(id) }) {
+		return false, nil
+	}
 	o := Options{Out: f.Dir, Now: f.Now}
 	plan, err := Write(o)
 	if err != nil {
 		return false, err
-	}
-	for _, s := range ToRole(plan.Folders) {
-		if err := HandOver(ctx, f.client, s, f.Say); err != nil {
-			return false, err
-		}
 	}
 	switch {
 	case !plan.HostCertificates && !plan.HasAuthority:

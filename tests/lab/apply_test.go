@@ -47,6 +47,7 @@ func TestApplyThroughALife(t *testing.T) {
 	l.fails("ballast cluster apply outdated", "this copy of the plan is outdated")
 	l.refuseAnna(l.hosts...)
 	l.succeeds("ballast certs renew --ca-dir plan/authority plan/node-1/member.crt; "+apply, "[1/1] node-1: reload ballastd")
+	l.succeeds("ballast cluster plan --certificate-days 400; "+apply, "renew the certificate of ballast-workers")
 	if after := l.processes(); after != before {
 		t.Errorf("something was restarted:\n%s\n%s", before, after)
 	}
@@ -136,7 +137,6 @@ func TestApplyUpgrade(t *testing.T) {
 	t.Run("laptop", upgradeThroughAJumpHost)
 	t.Run("back", upgradeAndGoBack)
 	t.Run("killed", upgradeKilled)
-	t.Run("by-hand", upgradeByHand)
 }
 
 // TestApplyIsKilled forms a cluster, replaces a running host, and restores a backup.

@@ -26,7 +26,7 @@ const (
 // The release that upgradeTests start from: the previous one.
 const releasedVersion, releasedCommit, releasedClusterVersion = "0.14.0", "1d61376c", 13
 
-var upgradeTests = []string{"TestApplyUpgrade", "TestBalancerAndUpgrade"}
+var upgradeTests = []string{"TestApplyUpgrade", "TestBalancerAndUpgrade", "TestByHandUpgrade"}
 
 // packagesVariable names a directory with the packages, made before from the same tree.
 const packagesVariable = "BALLAST_LAB_PACKAGES"
