@@ -89,7 +89,7 @@ Whoever has operator.key may do anything with the cluster.
 
 const memberReadmeInPlace = `# %s, at %s
 
-It belongs to cluster %s. The plan's run.sh runs all members and workers. To run only this member, in this folder:
+It belongs to cluster %s. The plan's run.sh runs all members and workers. You can also run this member alone. In this folder:
 
 ~~~sh
 ballastd run --config ballastd.toml --permit operator --peers %s 2> ballastd.log &

@@ -11,9 +11,9 @@ import (
 )
 
 // 0.14.0 had a unit for each section, named ballast-SECTION. The package's preinstall.sh keeps a
-// copy of each in unitsDir, so that the workers survive until WorkersUnit takes over. Their settings
-// stay on the host until the raise, and the package's postremove.sh starts them again if an
-// operator goes back.
+// copy of each in unitsDir, so that the workers survive until WorkersUnit takes over. Their
+// settings stay on the host until the raise, and the package's postremove.sh starts them again if
+// an operator goes back.
 const keptMark = "# Kept from Ballast 0.14.0"
 
 // oldUnit is a unit of 0.14.0 that systemd still knows, and whose section the folder has.

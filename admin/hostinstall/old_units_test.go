@@ -45,7 +45,8 @@ func (h *host) wantStopped(want map[string]bool) {
 
 func TestOneUnitReplacesTheOldUnits(t *testing.T) {
 	h := newOldHost(t)
-	if _, err := Install(t.Context(), h, h.root, Update{Source: h.source("n-1"), MemberOnly: true}); err != nil || h.active[WorkersUnit] != "" {
+	_, err := Install(t.Context(), h, h.root, Update{Source: h.source("n-1"), MemberOnly: true})
+	if err != nil || h.active[WorkersUnit] != "" {
 		t.Fatalf("an update of the member has started the workers, or failed: %v", err)
 	}
 	h.install("n-1", "{ballast-workers started} {ballast-webhook replaced} {ballast-topup replaced}]")
@@ -61,7 +62,7 @@ func TestOneUnitReplacesTheOldUnits(t *testing.T) {
 		t.Error("there is no way back")
 	}
 
-	_, err := clusterplan.Write(clusterplan.Options{Out: h.plan, Now: time.Now(), HostCertificates: true})
+	_, err = clusterplan.Write(clusterplan.Options{Out: h.plan, Now: time.Now(), HostCertificates: true})
 	must(t, err)
 	h.install("n-1", "{ballast-workers restarted} {ballast-topup removed} {ballast-webhook removed}]")
 	for _, path := range []string{"/etc/ballast-topup", workersDir + "/topup/worker.key"} {

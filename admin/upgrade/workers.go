@@ -10,7 +10,7 @@ import (
 	"github.com/ballastdb/ballast/views/doctor"
 )
 
-// restartWorkers also restarts the units of 0.14.0, and starts no unit that an operator has stopped.
+// restartWorkers also restarts the units of 0.14.0, and starts no unit that is stopped.
 const restartWorkers = "systemctl try-restart 'ballast-*'"
 
 // workerStep is step for the workers. They come before the cluster version, which may bring kinds

@@ -16,7 +16,7 @@ var notAdvice = regexp.MustCompile(strings.Join([]string{
 	`do not (remove it or )?run ballast cluster recover`, `paused for ballast cluster recover`,
 	`made by ballastd init`, `as for ballastd init`, `ballastd init has not ended`, `ballastd recover printed`,
 	`ballastd restore: %w`, `ballastd archive verify did not`,
-	`by hand: ballastd run`, `(?s)In this folder:.*`, // the reader's own members: ballast dev, and a plan for one machine
+	`by hand: ballastd run`, `(?s)In this folder:.*`, `exec ballastd run`, // ballast dev, and a plan for one machine
 }, "|"))
 
 // TestAdviceNamesTheUser: a message that names a command for a member's files passes the command
