@@ -57,6 +57,9 @@ type database struct {
 	// accounts is Config.Accounts. labelsAhead means that some rows may have a labels_sequence.
 	accounts    func(context.Context, []string) ([]*ballastv1.Account, error)
 	labelsAhead bool
+	// awaitsRaise and askedForRaise are for noticeRaise.
+	awaitsRaise   bool
+	askedForRaise time.Time
 }
 
 // open starts a session. It checks that the tables belong to this cluster, and reads the position.
@@ -215,7 +218,7 @@ func Create(ctx context.Context, c *Config) error {
 		if _, err := tx.Exec(ctx, statements); err != nil {
 			return err
 		}
-		_, err = tx.Exec(ctx, d.in(firstPosition), SchemaVersion, c.ClusterID)
+		_, err = tx.Exec(ctx, d.in(firstPosition), firstVersion(ctx, c), c.ClusterID)
 		return err
 	})
 	switch {

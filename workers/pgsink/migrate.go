@@ -72,12 +72,24 @@ func (d *database) migrate(ctx context.Context, tx pgx.Tx, c *Config, from int) 
 			return fmt.Errorf("read the cluster version: %w", err)
 		}
 	}
+	prepared, err := d.hasColumn(ctx, tx, detailPass)
+	if err != nil {
+		return err
+	}
 	for _, p := range passes {
+		if prepared && p.version == detailPass.version {
+			continue
+		}
 		if _, err := tx.Exec(ctx, inSchema(p.ddl, d.schema)); err != nil {
 			return d.explainMigration(err, from)
 		}
 	}
-	c.Logger.Info("migrating the tables", "schema", d.schema, "from_version", from, "to_version", SchemaVersion)
+	if d.awaitsRaise = int(version) < detailPass.since; d.awaitsRaise { // see raise.go
+		passes = passes[:len(passes)-1]
+	}
+	if len(passes) > 0 {
+		c.Logger.Info("migrating the tables", "schema", d.schema, "from_version", from, "to_version", from+len(passes))
+	}
 	for _, p := range passes {
 		_, err := tx.Exec(ctx, d.in("UPDATE %s.position SET schema_version = $1, "+p.column+" = CASE WHEN $2 AND sequence > 0 THEN 0 END"),
 			p.version, int(version) >= p.since)

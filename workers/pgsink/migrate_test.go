@@ -140,8 +140,8 @@ func TestMigrationAddsCallers(t *testing.T) {
 				t.Errorf("watches start after %v, although no entry of the tables has a caller", feed.starts)
 			}
 			b.withoutCallers(oldest-1).check(t, connect, schema)
-			if got := rows(t, connect, "SELECT concat(schema_version, callers_after) FROM "+schema+".position"); got[0] != "9" {
-				t.Errorf("the version and the progress are %q, want 9 and none", got)
+			if got := rows(t, connect, "SELECT concat(schema_version, callers_after) FROM "+schema+".position"); got[0] != "8" {
+				t.Errorf("the version and the progress are %q, want 8 and none", got)
 			}
 		})
 	}

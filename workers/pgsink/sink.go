@@ -268,6 +268,9 @@ func (s *sink) apply(ctx context.Context, d *database, r *reader, v *delivery) e
 		}
 		r.adapt(v.entries, time.Since(begun), d.timeout)
 	}
+	if err := d.noticeRaise(ctx, &s.config); err != nil {
+		return err
+	}
 	if err := s.nameCodes(ctx, d); err != nil || !v.caughtUp() {
 		return err
 	}
