@@ -181,7 +181,8 @@ func TestSettingsOfASectionReachNoOther(t *testing.T) {
 	old, err := h.cluster.Issue(tlsauth.Reader, "webhook")
 	must(t, err)
 	sink := func(name, url, more string) string {
-		return fmt.Sprintf("[%s]\ncommand = ['sink', 'webhook', '--name=%[1]s', '--kind=credit', '--allow-http', '--url=%s']\n%s\n", name, url, more)
+		const section = "[%s]\ncommand = ['sink', 'webhook', '--name=%[1]s', '--kind=credit', '--allow-http', '--url=%s']\n%s\n"
+		return fmt.Sprintf(section, name, url, more)
 	}
 	h.write("workers.toml", sink("other", url+"/other", "")+
 		sink("proxied", "http://shop.invalid/events", "env_prefix = 'PROXIED_'")+

@@ -94,7 +94,8 @@ func (c companions) awaitEnd(ctx context.Context, a *cli.App, cluster *devcluste
 		caller["BALLAST_CA"], caller["BALLAST_CERT"], caller["BALLAST_KEY"] = files.CA, files.Certificate, files.Key
 	}
 	state := filepath.Join(cluster.Dir(), "workers")
-	tell(fmt.Sprintf("running the workers of %s; to stop one: %s workers stop SECTION --state %s", c.workers, programName(), cli.ShellWord(state)))
+	stop := programName() + " workers stop SECTION --state " + cli.ShellWord(state)
+	tell(fmt.Sprintf("running the workers of %s; to stop one: %s", c.workers, stop))
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return c.runWorkers(ctx, a, caller, c.workers, state) })
 	group.Go(func() error { return cluster.Wait(ctx) })
