@@ -31,10 +31,9 @@ type Kind struct {
 	// HasPosition means that the cluster keeps a position and a lease for each worker.
 	HasPosition bool
 
-	// Service names the kind's section in a plan, and its certificate. The unit and its user are
-	// named ballast-SERVICE, and Title describes both.
-	Service, Title string
-	// Command is the command of ballast that the unit runs. TargetFlag takes the plan's target. If
+	// Service names the kind's section in workers.toml.
+	Service string
+	// Command is the command of ballast that the section runs. TargetFlag takes its target. If
 	// TargetFlag is empty, the target is the command's argument.
 	Command, TargetFlag string
 	// Flags come before the operator's own flags.
@@ -43,38 +42,38 @@ type Kind struct {
 	Signs bool
 }
 
-// Kinds has a row for each kind. The units, the users and the install scripts in deploy/ are
-// generated from it. Add new rows at the end, because a row's place chooses its default hosts.
+// Kinds has a row for each kind. Add new rows at the end, because a row's place chooses its
+// default hosts.
 var Kinds = []Kind{
 	{
 		Name: Archiver, Role: tlsauth.Archiver,
-		Service: "archive", Title: "archiver", Command: "archive run", Flags: "--standby",
+		Service: "archive", Command: "archive run", Flags: "--standby",
 	},
 	{
 		Name: TrialRestore, Role: tlsauth.Archiver,
-		Service: "trial-restore", Title: "trial restore", Command: "archive verify", Flags: "--every 24h",
+		Service: "trial-restore", Command: "archive verify", Flags: "--every 24h",
 	},
 	{
 		Name: Webhook, Role: tlsauth.Reader, HasPosition: true,
-		Service: "webhook", Title: "webhook sink", Command: "sink webhook", TargetFlag: "--url",
+		Service: "webhook", Command: "sink webhook", TargetFlag: "--url",
 		Flags: "--name webhook --secret-file secret", Signs: true,
 	},
 	{
 		Name: TopUp, Role: tlsauth.Writer,
-		Service: "topup", Title: "top-up worker", Command: "topup worker", TargetFlag: "--processor",
+		Service: "topup", Command: "topup worker", TargetFlag: "--processor",
 		Flags: "--secret-file secret", Signs: true,
 	},
 	{
 		Name: Postgres, Role: tlsauth.Reader,
-		Service: "postgres", Title: "PostgreSQL sink", Command: "sink postgres", TargetFlag: "--connect", Flags: "--create-if-missing",
+		Service: "postgres", Command: "sink postgres", TargetFlag: "--connect", Flags: "--create-if-missing",
 	},
 	{
 		Name: Kafka, Role: tlsauth.Reader, HasPosition: true,
-		Service: "kafka", Title: "Kafka sink", Command: "sink kafka", TargetFlag: "--brokers", Flags: "--name kafka",
+		Service: "kafka", Command: "sink kafka", TargetFlag: "--brokers", Flags: "--name kafka",
 	},
 	{
 		Name: NATS, Role: tlsauth.Reader, HasPosition: true,
-		Service: "nats", Title: "NATS sink", Command: "sink nats", TargetFlag: "--url", Flags: "--name nats",
+		Service: "nats", Command: "sink nats", TargetFlag: "--url", Flags: "--name nats",
 	},
 }
 
@@ -91,9 +90,6 @@ func Of(name string) Kind {
 
 // Known reports whether the kind has a row in Kinds.
 func (k Kind) Known() bool { return k.Service != "" }
-
-// Unit returns the name of a known kind's systemd unit, which is also the name of its user.
-func (k Kind) Unit() string { return "ballast-" + k.Service }
 
 const (
 	// Interval is the time between two reports of a process.

@@ -102,7 +102,7 @@ func TestEveryWorkerHasAStandby(t *testing.T) {
 	for _, kind := range workerkind.Kinds {
 		needsBroker := kind.Name == workerkind.Kafka || kind.Name == workerkind.NATS // see TestKills in tests/brokers
 		if !needsBroker && !strings.Contains(status.Output(), "\n"+kind.Name+" ") {
-			t.Errorf("no %s runs with TLS and the role %s: start one in this test", kind.Title, kind.Role)
+			t.Errorf("no %s runs with TLS and the role %s: start one in this test", kind.Name, kind.Role)
 		}
 	}
 	b.wantMetrics(`ballast_workers_running{kind="webhook",worker="mail"} 2`, `ballast_workers_active{kind="webhook",worker="mail"} 1`)
