@@ -86,6 +86,9 @@ type Loss struct {
 	Shared uint64
 	Old    *oldhistory.Rest
 	Items  []*Item
+	// Leftovers are entries that an earlier restore has left for a person, and that the cluster
+	// still lacks. Apply does not send them.
+	Leftovers []*Item
 	// Histories and Tables have what each source has added, in the order of the sources.
 	Histories, Tables []*Copy
 	// State is the history that Old has its cards and tokens from, and StateTime the log time at
@@ -141,7 +144,21 @@ func Find(ctx context.Context, c *client.Client, sources Sources, leaveOut []Pat
 		loss.compare(item, Present)
 		loss.checkLostValues(item)
 	}
+	if err := loss.findLeftovers(ctx, sources.Tables); err != nil {
+		return nil, err
+	}
 	return loss, nil
+}
+
+// Unknown returns the loss of a cluster whose old history is gone. It has only Precautions, and
+// its Tokens are those that are off.
+func Unknown(ctx context.Context, c *client.Client) (_ *Loss, err error) {
+	if _, err := c.CommittedIndex(ctx); err != nil { // a member that has just started has no precautions yet
+		return nil, err
+	}
+	loss := &Loss{client: c, Old: &oldhistory.Rest{Damage: oldhistory.Damage{EndUnknown: true}}}
+	loss.Precautions, err = c.Operator().Precautions(ctx)
+	return loss, err
 }
 
 // classify makes the items, and gives each the operation that would bring it back.

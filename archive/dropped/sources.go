@@ -31,6 +31,8 @@ type Tables interface {
 	Rest(ctx context.Context, after uint64) (*oldhistory.Rest, error)
 	// Abandoned returns the entries that an earlier run has moved aside.
 	Abandoned(ctx context.Context) (*oldhistory.Rest, error)
+	// Unsettled returns those that any run has moved aside, and may have left for a person.
+	Unsettled(ctx context.Context) ([]oldhistory.Step, error)
 }
 
 // Sources are the copies of one old history. Histories must not be empty.

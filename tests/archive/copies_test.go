@@ -52,7 +52,7 @@ func TestACopyDoesNothingOutside(t *testing.T) {
 	if said, _ := b.restoreAgain(own); !strings.Contains(said, advice) || !strings.Contains(said, suspended) {
 		t.Errorf("the restore says: %s", said)
 	}
-	b.run(0, []string{"ballast", "--timeout", "2m", "token", "confirm", "shop"}, "still wait")
+	b.run(0, []string{"ballast", "--timeout", "2m", "token", "confirm", "shop"}, "top-ups and events wait")
 
 	p, m := b.startProcessor(), b.cluster.Member(1)
 	var events atomic.Int64

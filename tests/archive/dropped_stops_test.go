@@ -49,6 +49,7 @@ func TestDroppedStopsStayAsTheyWere(t *testing.T) {
 		}
 	}
 	b.advance(time.Minute)
+	b.allowWorkers()
 	b.submit(client.NewLeaseTopUp(late, time.Minute))
 	if leased, err := b.client.GetTopUp(b.ctx, late); err != nil || !leased.GetLookupOnly() {
 		t.Errorf("the stopped top-up may be charged: %v, %v", leased, err)

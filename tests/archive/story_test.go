@@ -102,9 +102,16 @@ func (b *bank) noOpenTopUp(ctx context.Context) error {
 	return nil
 }
 
-// work runs a top-up worker until no top-up is open.
+// allowWorkers ends the wait after a restore, for tests that run only a part of finish-restore.
+func (b *bank) allowWorkers() {
+	b.t.Helper()
+	must(b.t, b.client.Operator().AllowWorkers(b.ctx))
+}
+
+// work runs a top-up worker until no top-up is open, even if a restore is unfinished.
 func (b *bank) work(p *processor) {
 	b.t.Helper()
+	b.allowWorkers()
 	defer b.background(b.command(b.ctx, "ballast", "topup", "worker", "--processor", p.url))()
 	b.until("no top-up is open", b.noOpenTopUp)
 }

@@ -147,6 +147,28 @@ func (t *Tables) Abandoned(ctx context.Context) (*oldhistory.Rest, error) {
 	return &oldhistory.Rest{Steps: steps}, err
 }
 
+// Unsettled returns the entries that any Rewind has moved aside, except those given to Settle.
+func (t *Tables) Unsettled(ctx context.Context) ([]oldhistory.Step, error) {
+	steps, err := t.read(ctx, "SELECT entry FROM %s.abandoned_entries WHERE entry -> 'settled' IS NULL ORDER BY moved, sequence")
+	if isCode(err, undefinedTable) {
+		err = nil
+	}
+	return steps, err
+}
+
+// Settle marks the entries that the last Rewind has moved aside as needing no person, except the
+// open ones. So a later restore does not name a mistake that was left out on purpose.
+func (t *Tables) Settle(ctx context.Context, open []uint64) error {
+	numbers := []int64{}
+	for _, sequence := range open {
+		numbers = append(numbers, bigint(sequence))
+	}
+	_, err := t.d.conn.Exec(ctx, t.d.in(`UPDATE %s.abandoned_entries SET entry = entry || '{"settled": true}'
+		WHERE history = $1 AND moved = (SELECT max(moved) FROM %s.abandoned_entries WHERE history = $1) AND sequence <> ALL ($2::bigint[])`),
+		pgx.QueryExecModeExec, t.history, numbers)
+	return err
+}
+
 // Lock keeps sinks from writing until Close. It returns ErrOtherSink if a sink has the tables, or
 // has written since they were opened. Behind a pooler, Rewind notices a sink's writes instead.
 // waits is called if it must wait for the lock.

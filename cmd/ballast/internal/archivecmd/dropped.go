@@ -96,7 +96,7 @@ func newDroppedListCommand(a *cli.App) *cobra.Command {
 		case sums:
 			err = writeDroppedSums(a, loss.Items)
 		default:
-			err = writeDropped(a, slices.Concat(loss.Items, misdirected))
+			err = writeDropped(a, slices.Concat(loss.Items, loss.Leftovers, misdirected))
 		}
 		if err != nil {
 			return err
@@ -206,7 +206,7 @@ func (f *droppedFlags) reportApplied(
 ) (off []string, isDone bool, _ error) {
 	misdirected := loss.Misdirected(f.checked)
 	var open []*dropped.Item
-	for _, item := range slices.Concat(loss.Items, misdirected) {
+	for _, item := range slices.Concat(loss.Items, loss.Leftovers, misdirected) {
 		if item.Status.NeedsOperator() {
 			open = append(open, item)
 		}

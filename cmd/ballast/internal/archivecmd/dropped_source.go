@@ -1,6 +1,7 @@
 package archivecmd
 
 import (
+	"bufio"
 	"bytes"
 	"context"
 	"errors"
@@ -17,6 +18,7 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/snapshots/backup"
 )
 
 // historyFlags say how old histories are read.
@@ -28,7 +30,7 @@ type historyFlags struct {
 
 // errOwnHistory means that an archive has no old history.
 var errOwnHistory = errors.New("the archive has only this cluster's own history. If you abandoned a restore or a recovery that was never " +
-	"archived, give its data directory instead. If you have not restored yet, do that first")
+	"archived, give its data directory instead. If you restored a backup, name that file. If you have not restored yet, do that first")
 
 // oldSource reads an old history through ballastd. It implements dropped.Source.
 type oldSource struct {
@@ -117,14 +119,26 @@ func saveInput(in io.Reader) (path string, _ error) {
 	if err != nil {
 		return "", fmt.Errorf("a backup on standard input needs a writable temporary directory (TMPDIR): %w", err)
 	}
-	size, err := io.Copy(file, in)
-	if err == nil && size == 0 {
-		err = errors.New("standard input is empty: write the source as - < BACKUP_FILE")
-	}
-	if err := errors.Join(err, file.Close()); err != nil {
+	if err := errors.Join(copyChecked(file, in), file.Close()); err != nil {
 		return "", errors.Join(err, os.Remove(file.Name()))
 	}
 	return file.Name(), nil
+}
+
+// copyChecked checks a backup while it copies, so that other input cannot fill the disk.
+func copyChecked(to io.Writer, in io.Reader) error {
+	from := bufio.NewReader(in)
+	if _, err := from.Peek(1); errors.Is(err, io.EOF) {
+		return errors.New("standard input is empty: write the source as - < BACKUP_FILE")
+	}
+	r, err := backup.NewReader(io.TeeReader(from, to))
+	for err == nil {
+		_, err = r.Next()
+	}
+	if errors.Is(err, io.EOF) {
+		return nil
+	}
+	return fmt.Errorf("standard input: %w", err)
 }
 
 // ownHistory returns the history that a cluster writes.

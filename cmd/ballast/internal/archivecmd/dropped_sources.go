@@ -69,7 +69,8 @@ func (s *sources) open(ctx context.Context, a *cli.App, c *client.Client, names 
 		}
 	}
 	if len(s.histories) == 0 {
-		return cli.Usagef("SOURCE is missing: name the archive, the backup that you restored, or an old data directory.")
+		return cli.Usagef("SOURCE is missing: name the archive, the backup that you restored, or an old data directory. " +
+			"If you have none, finish with ballast cluster finish-restore --no-source.")
 	}
 	if !slices.ContainsFunc(s.histories, (*oldSource).isArchive) {
 		s.histories[0].warnOfArchiveFlags(a)

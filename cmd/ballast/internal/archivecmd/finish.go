@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -16,7 +15,6 @@ import (
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	"github.com/ballastdb/ballast/internal/feature"
 	"github.com/ballastdb/ballast/internal/render"
-	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -28,6 +26,7 @@ type finisher struct {
 	yes, dryRun                 bool
 	raise, takeTables           bool
 	noLookups, noTables         bool
+	noSource                    bool
 	confirmTokens, allowWorkers bool
 
 	a     *cli.App
@@ -53,7 +52,8 @@ func NewFinishRestoreCommand(a *cli.App, processorFlags ProcessorFlags) *cobra.C
 		Use:   "finish-restore [SOURCE...] [--plan DIR]",
 		Short: "Bring a restored cluster back into service",
 		Long: "After a restore or a recovery, apply what any source still has, look card payments up, and rewind the sinks' tables. " +
-			"It shows its steps, asks, and is safe to repeat. A plan supplies its archive, tables, processor and credentials." + sourceHelp,
+			"Top-ups and events wait until that is done. It shows its steps, asks, and is safe to repeat. " +
+			"A plan supplies its archive, tables, processor and credentials." + sourceHelp,
 		Example: "  ballast cluster finish-restore --plan plan\n" +
 			"  ballast cluster finish-restore s3://backups/bank --postgres dbname=billing \\\n    --processor https://shop.example/pay",
 		Args: cli.Args("[SOURCE...]"),
@@ -70,14 +70,20 @@ func NewFinishRestoreCommand(a *cli.App, processorFlags ProcessorFlags) *cobra.C
 	flags.BoolVar(&f.takeTables, "take-tables", false, "rewind tables although their cluster has another id, or ran on")
 	flags.BoolVar(&f.noLookups, "no-lookups", false, "go on without a processor")
 	flags.BoolVar(&f.noTables, "no-tables", false, "do not use the plan's tables")
+	flags.BoolVar(&f.noSource, "no-source", false, "you have nothing of the old history: only let tokens and workers go on")
 	cli.MarkRare(flags, droppedPage, "history", "identity", "confirm-tokens", "allow-workers", "raise-version", "whole", "take-tables",
-		"no-lookups", "no-tables")
+		"no-lookups", "no-tables", "no-source")
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		if f.all && len(f.leaveOut) > 0 {
 			return cli.Usagef(chooseAdvice)
 		}
 		if slices.Contains(args, "-") && !f.yes && !f.dryRun {
 			return cli.Usagef("Standard input has the backup, so it cannot have your answers. Add --dry-run to see the steps, and then --yes.")
+		}
+		if f.noSource {
+			if err := checkNoSource(flags, args); err != nil {
+				return err
+			}
 		}
 		a.In = bufio.NewReader(a.In) // all questions share what was read ahead
 		if f.plan == "" {
@@ -87,6 +93,9 @@ func NewFinishRestoreCommand(a *cli.App, processorFlags ProcessorFlags) *cobra.C
 		}
 		if err != nil {
 			return err
+		}
+		if f.noSource {
+			return f.runWithoutSource(cmd.Context())
 		}
 		return f.run(cmd.Context(), args)
 	}
@@ -115,8 +124,8 @@ func (f *finisher) run(ctx context.Context, names []string) (err error) {
 	if f.dryRun {
 		return nil
 	}
-	if !f.yes && !f.a.Confirm(ctx, question) {
-		return cli.CodeError{Code: cli.ExitFailed, Err: errors.New("nothing was done. To go on without this question, add --yes")}
+	if err := f.confirm(ctx, question); err != nil {
+		return err
 	}
 	for i, s := range steps {
 		f.a.Note("[%d/%d] %s", i+1, len(steps), s.text)
@@ -126,6 +135,13 @@ func (f *finisher) run(ctx context.Context, names []string) (err error) {
 		}
 	}
 	return f.handOver(ctx)
+}
+
+func (f *finisher) confirm(ctx context.Context, question string) error {
+	if !f.yes && !f.a.Confirm(ctx, question) {
+		return cli.CodeError{Code: cli.ExitFailed, Err: errors.New("nothing was done. To go on without this question, add --yes")}
+	}
+	return nil
 }
 
 // steps returns the steps, or an error if the operator must say more first.
@@ -225,92 +241,4 @@ func (f *finisher) raiseTo(ctx context.Context, version uint32) error {
 	}
 	_, err = f.c.Operator().Raise(ctx, request)
 	return cli.OperatorError(err)
-}
-
-// handOver reports, asks for the decisions about tokens and workers, and says what comes next.
-func (f *finisher) handOver(ctx context.Context) error {
-	a, loss := f.a, f.loss
-	off, isDone, err := f.reportApplied(ctx, a, f.c, loss, f.cards != nil)
-	if err != nil {
-		return err
-	}
-	if err := f.decideTokens(ctx, off); err != nil {
-		return err
-	}
-	if f.cards != nil && !loss.LookedUp {
-		a.Note("The restore is unfinished, because some card payments could not be looked up. Run the same command again. " +
-			"If you have searched the processor yourself, give --no-lookups instead of --processor.")
-		return cli.CodeError{Code: cli.ExitFailed}
-	}
-	isDone = isDone && !f.stuck
-	waits, err := f.decideWorkers(ctx, loss.Precautions, isDone)
-	switch {
-	case err != nil:
-		return err
-	case isDone:
-		f.sayNext(waits)
-		return nil
-	case waits:
-		a.Note("Some work is left for you, as listed above, so top-ups and events still wait. First do what needs no caller, and run the " +
-			"same command again. If you have seen to everything, but rows stay listed, add --allow-workers. Only then start the callers.")
-	default:
-		a.Note("Some work is left for you, as listed above. First do what needs no caller, and run the same command again. " +
-			"Only then start the callers.")
-	}
-	return cli.CodeError{Code: cli.ExitFailed}
-}
-
-// decideWorkers finishes the restore, and otherwise reports that workers still wait. The operator
-// must agree if the cluster may be a copy, or if work is left.
-func (f *finisher) decideWorkers(ctx context.Context, p *ballastv1.GetPrecautionsResponse, isDone bool) (waits bool, _ error) {
-	switch {
-	case !p.GetWorkersWait():
-		return false, nil
-	case f.allowWorkers, isDone && p.GetKeepsId():
-	case !isDone, f.yes:
-		return true, nil
-	case !f.a.Confirm(ctx, "This cluster has a new id. Does it replace production, so that it may charge cards and send events?"):
-		return true, nil
-	}
-	if err := f.c.Operator().AllowWorkers(ctx); err != nil {
-		return true, cli.OperatorError(err)
-	}
-	f.a.Note("The restore is finished: top-ups and events are allowed.")
-	return false, nil
-}
-
-// sayNext ends a run that has left no work.
-func (f *finisher) sayNext(workersWait bool) {
-	if workersWait {
-		f.a.Note("Top-ups and events still wait. If this cluster replaces production, end with: ballast token confirm --allow-workers")
-	}
-	how := "."
-	if f.plan != "" {
-		how = ": ballast cluster apply " + cli.ShellWord(f.plan)
-	}
-	f.a.Note("Next, start the workers and then the callers%s", how)
-}
-
-// decideTokens switches the tokens on if the operator says so. Only a person can know whether one
-// was revoked in the time that no source has.
-func (f *finisher) decideTokens(ctx context.Context, off []string) error {
-	if len(off) == 0 {
-		return nil
-	}
-	if !f.confirmTokens && !f.yes {
-		f.a.Note("These tokens are off: %s. The sources show their revocations only up to %s.",
-			strings.Join(off, ", "), timetext.Format(f.loss.StateTime))
-		f.confirmTokens = f.a.Confirm(ctx, "Are you sure that none was revoked later, so that they may be switched on?")
-	}
-	if !f.confirmTokens {
-		noteTokensOff(f.a, off, f.loss, f.source.showsRevocations(f.loss))
-		return nil
-	}
-	for _, name := range off {
-		if err := f.c.Operator().ConfirmToken(ctx, name); err != nil {
-			return cli.OperatorError(err)
-		}
-	}
-	f.a.Note("These tokens are on again: %s.", strings.Join(off, ", "))
-	return nil
 }

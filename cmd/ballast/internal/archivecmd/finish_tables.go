@@ -31,10 +31,18 @@ func (f *finisher) rewinds(ctx context.Context) (steps []step, _ error) {
 		f.willRewind = true
 		rewind := fmt.Sprintf("rewind %s to entry %d, and move %s aside", tables, shared, render.Count(tables.Last()-shared, "entry", "entries"))
 		steps = append(steps,
-			step{rewind, func(ctx context.Context) error { return tables.Rewind(ctx, f.c, f.source.own.Cluster.String(), shared) }},
+			step{rewind, func(ctx context.Context) error { return f.rewind(ctx, tables, shared) }},
 			step{fmt.Sprintf("bring %s up to date", tables), func(ctx context.Context) error { return tables.CatchUp(ctx, f.c) }})
 	}
 	return steps, nil
+}
+
+func (f *finisher) rewind(ctx context.Context, tables *pgsink.Tables, to uint64) error {
+	movesEntries := to < tables.Last()
+	if err := tables.Rewind(ctx, f.c, f.source.own.Cluster.String(), to); err != nil || !movesEntries {
+		return err
+	}
+	return tables.Settle(ctx, f.loss.Unfinished())
 }
 
 // warnOfRewind names the danger of a rewind, and returns the question about the steps. A cluster
