@@ -63,7 +63,7 @@ var ErrDeleted = errors.New("the cluster does not have this sink any more: it wa
 	"the sink existed. Start the sink again with --after; without that flag, the sink begins with the next new entry")
 
 // errOtherRoute ends a process that would otherwise stand by while the position passes its events.
-var errOtherRoute = errors.New("it has another target or filter, so this process would miss its events. " +
+var errOtherRoute = errors.New("it " + workerkind.OtherRoute + ", so this process would miss its events. " +
 	"Give each receiver its own --name. If you are changing the target or the filter, restart that process with the change too")
 
 // RunSink delivers events until ctx ends. It waits for a receiver or a cluster that is unavailable,
@@ -131,6 +131,8 @@ func (s *sink) acquire(ctx context.Context) (*Turn, error) {
 			return nil, ErrDeleted
 		case s.After != nil:
 			record.Position = *s.After
+		default: // it may have to wait for a restore, and must not skip the entries until then
+			s.After = new(record.GetPosition())
 		}
 		holder := record.GetHolder()
 		if seen == nil || record.GetRevision() != seen.GetRevision() || record.GetRenewal() != seen.GetRenewal() {

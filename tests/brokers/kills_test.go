@@ -150,6 +150,7 @@ func TestRestore(t *testing.T) {
 	must(t, m.Kill())
 	must(t, m.Restore(t.Context(), backup))
 	must(t, m.Start())
+	b.start("cluster", "finish-restore", "--no-source", "--yes").WantExit(0)
 	must(t, b.load(1, 2))
 	b.awaitSaved(name)
 	younger.WantExit(1, "restored to a time before the sink existed")

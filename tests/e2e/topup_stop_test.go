@@ -3,6 +3,7 @@ package e2e
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -80,7 +81,8 @@ func TestAWorkerChargesNoStoppedCard(t *testing.T) {
 	processor.outcomes.Store(late, topup.Outcome{Status: topup.Succeeded, Reference: "charge-1"})
 	processor.outcomes.Store(failed, topup.Outcome{Status: topup.Declined, Reference: "charge-2"})
 	after(6*time.Hour, map[string]ballastv1.TopUpState{late: ballastv1.TopUpState_TOP_UP_STATE_SUCCEEDED, failed: declined})
-	after(12*time.Hour, map[string]ballastv1.TopUpState{off: declined, suspended: declined})
+	const neverTried = ballastv1.TopUpState_TOP_UP_STATE_CANCELLED
+	after(12*time.Hour, map[string]ballastv1.TopUpState{off: neverTried, suspended: neverTried})
 
 	for account := range processor.asked.Range {
 		t.Errorf("the card of %s was charged during its stop", account)
@@ -92,4 +94,51 @@ func TestAWorkerChargesNoStoppedCard(t *testing.T) {
 	}
 	b.expected[late] = amount
 	b.check()
+}
+
+// disputing is a processor that is down at its first charge. Meanwhile the customer disputes a
+// payment.
+type disputing struct {
+	dispute          func()
+	charges, lookups atomic.Int64
+}
+
+func (p *disputing) Charge(context.Context, topup.Charge) (topup.Outcome, error) {
+	if p.charges.Add(1) > 1 {
+		return topup.Outcome{Status: topup.Succeeded}, nil
+	}
+	p.dispute()
+	return topup.Outcome{}, topup.ErrTimeout
+}
+
+func (p *disputing) Lookup(context.Context, topup.Charge) (topup.Outcome, error) {
+	p.lookups.Add(1)
+	return topup.Outcome{Status: topup.Declined}, nil
+}
+
+func TestADisputeStopsTheRetriesOfALease(t *testing.T) {
+	const account = "account-0"
+	b := openBank(t, testcluster.Options{Members: 1})
+	paid, err := b.client.Credit(b.ctx(), account, 5)
+	must(t, err)
+	_, err = b.client.SetTopUpPolicy(b.ctx(), account, client.TopUpPolicy{Threshold: 10, Amount: 50 * 10_000, Payment: "card"})
+	must(t, err)
+	processor := &disputing{dispute: func() {
+		if _, err := b.client.Chargeback(b.ctx(), client.Dispute{Sequence: paid.GetSequence()}); err != nil {
+			t.Error(err)
+		}
+	}}
+	worker, err := topup.New(topup.Config{Store: b.client, Processor: processor, Lease: time.Hour})
+	must(t, err)
+	ctx, stop := context.WithCancel(t.Context())
+	var running sync.WaitGroup
+	running.Go(func() { worker.Run(ctx) })
+	defer running.Wait()
+	defer stop()
+	testcheck.Within(time.Minute).Eventually(t, "the worker has retried twice", func() bool {
+		return processor.lookups.Load() > 1 || processor.charges.Load() > 1
+	})
+	if processor.charges.Load() > 1 {
+		t.Error("the card was charged after the dispute")
+	}
 }

@@ -87,6 +87,7 @@ func (w *world) playDisaster(c chapter) {
 	for _, dir := range abandoned {
 		w.applyAbandoned(dir)
 	}
+	w.await("the restore cannot be finished", repairLimit, func(ctx context.Context) error { return w.client.Operator().AllowWorkers(ctx) })
 	w.observer.settleLoss(struck, kept, archived)
 	resume()
 }

@@ -116,6 +116,9 @@ func TestSink(t *testing.T) {
 	b.run("hasty", testHasty)
 	b.run("returned", testReturned)
 	b.run("ledgers", testSeveralLedgers)
+	b.run("taken", testTakenName)
+	b.run("changed", testChangedTarget)
+	b.run("limited", testHeldBackIsADefault)
 }
 
 // Both halves of a sink with separate renewals send only the events of the chosen ledgers.
@@ -457,6 +460,7 @@ func TestRestore(t *testing.T) {
 		must(b.t, m.Kill())
 		must(b.t, m.Restore(b.ctx(), backup))
 		must(b.t, m.Start())
+		b.start(b.operator, "cluster", "finish-restore", "--no-source", "--yes").WantExit(0)
 		if again := b.credit("alice", client.WithReference("new")); again != lost {
 			b.t.Fatalf("the new entry is %d, and the lost one was %d", again, lost)
 		}

@@ -29,7 +29,8 @@ type Callers struct {
 func checkCallers(c *diagnosis) {
 	for _, w := range c.Callers.Workers.GetWorkers() {
 		active := slices.ContainsFunc(w.GetProcesses(), func(p *ballastv1.WorkerProcess) bool { return !p.GetStandby() })
-		if !active && !c.Callers.Workers.GetIncomplete() {
+		stopped := slices.ContainsFunc(w.GetProcesses(), func(p *ballastv1.WorkerProcess) bool { return workerkind.IsStopped(p.GetProblem()) })
+		if !active && !stopped && !c.Callers.Workers.GetIncomplete() {
 			c.add(workerDown(w))
 		}
 		for _, p := range w.GetProcesses() {
@@ -62,6 +63,9 @@ func (c *diagnosis) process(w *ballastv1.Worker, p *ballastv1.WorkerProcess) {
 	switch lag := time.Duration(p.GetLagSeconds()) * time.Second; {
 	case w.GetKind() == workerkind.Archiver && conditions.IsPredecessorProblem(p.GetProblem()): // see checkArchivers
 	case c.waitsForRestore(p):
+	case workerkind.IsStopped(p.GetProblem()):
+		state, remedy, _ := strings.Cut(p.GetProblem(), ": ")
+		c.add(conditions.WorkerDown.New("%s was %s", who, state).Advise("%s", remedy))
 	case p.GetProblem() != "":
 		c.add(conditions.WorkerBehind.New("%s has a problem (%s)", who, p.GetProblem()))
 	case lag > workerLag && w.GetKind() != workerkind.TrialRestore:

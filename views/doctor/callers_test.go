@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/internal/conditions"
+	"github.com/ballastdb/ballast/internal/workerkind"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -28,10 +29,12 @@ func callerStories() []story {
 	restored := func(e *Evidence, _ []*Member) {
 		e.Callers.Precautions = &ballastv1.GetPrecautionsResponse{WorkersWait: true}
 	}
+	stopped := &process{Version: "0.5.0", Standby: true, Problem: workerkind.StoppedProblem("postgres")}
 	return []story{
 		{"workers-wait", Note, "", "restored under another id", restored, nil},
 		{"worker-down", Warning, "", "postgres books has no active process", worker(), nil},
 		{"worker-down", Warning, "", "has no active process", worker(&process{Version: "0.5.0", Standby: true}), nil},
+		{"worker-down", Warning, "", "was stopped by an operator", worker(stopped), nil},
 		{"worker-behind", Warning, "", "10m0s behind", worker(&process{Version: "0.5.0", LagSeconds: 600}), nil},
 		{"worker-behind", Warning, "", "no route", worker(&process{Version: "0.5.0", Problem: "no route"}), nil},
 		{"worker-version", Warning, "", "runs an unknown release", worker(&process{}), nil},

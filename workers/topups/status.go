@@ -12,7 +12,13 @@ import (
 // after it. A top-up that has failed is not tried again at once.
 const errorLasts = 2 * time.Minute
 
-func (w *Worker) state() workers.State { return stateOf(w.worker.Stats()) }
+func (w *Worker) state() workers.State {
+	s := w.worker.Stats()
+	if over := w.store.lastWait.Load(); over != nil && *over == s.LastError && s.Heard.After(s.LastErrorAt) {
+		s.LastError = "" // the restore is finished
+	}
+	return stateOf(s)
+}
 
 func stateOf(s topup.Stats) (state workers.State) {
 	if !s.Heard.IsZero() {

@@ -4,6 +4,7 @@ package topups
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -61,12 +62,17 @@ func (w *Worker) Run(ctx context.Context, certificate string) error {
 type store struct {
 	*client.Client
 	stop context.CancelCauseFunc
+	// lastWait is the error of the last lease that had to wait for a restore.
+	lastWait atomic.Pointer[string]
 }
 
 // LeasePricedTopUps implements topup.PricedStore.
-func (s store) LeasePricedTopUps(ctx context.Context, worker string, limit uint32, lease time.Duration) ([]*ballastv1.TopUpRecord, error) {
+func (s *store) LeasePricedTopUps(ctx context.Context, worker string, limit uint32, lease time.Duration) ([]*ballastv1.TopUpRecord, error) {
 	leased, err := s.Client.LeasePricedTopUps(ctx, worker, limit, lease)
 	status, said := errors.AsType[*client.StatusError](err)
+	if said && status.Reason == ballastv1.Reason_REASON_WORKERS_WAIT {
+		s.lastWait.Store(new(err.Error()))
+	}
 	denied := said && (status.Code == codes.PermissionDenied || status.Code == codes.Unauthenticated)
 	if denied || errors.Is(err, client.ErrInvalid) {
 		s.stop(err)

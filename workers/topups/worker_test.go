@@ -1,10 +1,12 @@
 package topups
 
 import (
+	"context"
 	"testing"
 	"time"
 
 	"github.com/ballastdb/ballast/client/topup"
+	"github.com/ballastdb/ballast/internal/panics"
 )
 
 type pausingProcessor struct {
@@ -29,5 +31,13 @@ func TestASettledTopUpEndsAProblem(t *testing.T) {
 		if got := stateOf(stats).Problem; got != want {
 			t.Errorf("with a settlement %s after the error, the problem is %q", settled, got)
 		}
+	}
+}
+
+func TestAPanicOfTheProcessorIsAnUnknownOutcome(t *testing.T) {
+	ctx, stop := context.WithCancelCause(t.Context())
+	outcome, err := guarded{&pausingProcessor{}, &store{stop: stop}}.Charge(ctx, topup.Charge{})
+	if outcome.Status != topup.Unknown || !panics.Is(err) || !panics.Is(context.Cause(ctx)) {
+		t.Errorf("the charge gives %v, %v, and the worker ends with %v", outcome, err, context.Cause(ctx))
 	}
 }

@@ -328,6 +328,13 @@ func TestExpiredEntriesAreNeverSkippedSilently(t *testing.T) {
 	})
 }
 
+func TestARenewalsIDNeverChanges(t *testing.T) {
+	e := &ballastv1.Entry{Sequence: 7, Amount: 5, Ledger: "usd", OperationId: "period-1", DueTime: 8, Renewal: new(true)}
+	if got := workers.EventID(e); got != "evt_9fd85ef7db3157434c91ada19978867d" {
+		t.Errorf("the id has changed to %s", got)
+	}
+}
+
 func TestEventIDs(t *testing.T) {
 	entry := func() *ballastv1.Entry {
 		return &ballastv1.Entry{
