@@ -107,7 +107,7 @@ func TestARenewalKeepsItsIDAfterARestore(t *testing.T) {
 	if len(r.events()) < before+2 || len(ids()) != 4 {
 		t.Fatalf("two first periods and two renewals have the events %v", r.events())
 	}
-	_, err := b.client.SetAllowance(b.ctx(), "c0", client.Allowance{Amount: 2000, Every: client.Month})
+	_, err := b.client.SetAllowance(b.ctx(), "c0", client.Allowance{Amount: 2000, Every: client.Month, Now: true})
 	must(t, err)
 	pass(31)
 	if len(ids()) != 7 {
