@@ -3,6 +3,13 @@
 #   touch permit && chmod 666 permit    # once: lets blank members form a new cluster
 #   docker compose up -d
 #   docker compose exec admin ballast status
+#
+# For a new, empty cluster, run `docker compose down --volumes`, remove the permit, and begin again.
+# The host reaches the members' HTTPS on ports 7431 to 7433. Containers use n1, n2 and n3, with port 7431, or 7401 for gRPC.
+# With SELinux, the permit needs a label: chcon -t container_file_t permit
+#
+# podman-compose 1.0 never replaces a container, so in an upgrade run `podman rm --force DIRECTORY_n1_1` before each `up`. It does not
+# wait for admin, so a member may be restarted once. It ignores profiles, so remove the service workers if you have none.
 
 x-container: &container
   image: ${BALLAST_IMAGE:-ghcr.io/ballastdb/ballast:0.15.0}
@@ -36,11 +43,13 @@ services:
       - --ca-dir=authority
       - --out=/etc/ballast/tls
       - --clients-out=clients
+      - --workers-out=/etc/ballast/workers-tls
       - --member=n1=n1
       - --member=n2=n2
       - --member=n3=n3
       - --shared-host=localhost
       - --shared-host=127.0.0.1
+      - --client=workers=worker
       - --client=admin=operator
     environment:
       BALLAST_ENDPOINTS: n1:7401,n2:7401,n3:7401
@@ -50,7 +59,7 @@ services:
     healthcheck:
       test: [CMD, ballast, certs, show, clients/admin/tls.crt] # it is made last
       interval: 5s
-    volumes: ["authority:/var/lib/ballast", "certificates:/etc/ballast/tls"]
+    volumes: ["authority:/var/lib/ballast", "certificates:/etc/ballast/tls", "workers-tls:/etc/ballast/workers-tls"]
 
   n1:
     <<: *member
@@ -87,9 +96,26 @@ services:
     ports: ["127.0.0.1:7433:7431"]
     volumes: ["n3:/var/lib/ballast", "certificates:/etc/ballast/tls:ro"]
 
+  # Runs the sections of workers/workers.toml. Start it with: docker compose up -d workers
+  workers:
+    <<: *member
+    profiles: [workers]
+    command: [ballast, workers, run, /etc/ballast/workers/workers.toml]
+    environment:
+      BALLAST_ENDPOINTS: n1:7401,n2:7401,n3:7401
+      BALLAST_CA: /etc/ballast/workers-tls/workers/ca.crt
+      BALLAST_CERT: /etc/ballast/workers-tls/workers/tls.crt
+      BALLAST_KEY: /etc/ballast/workers-tls/workers/tls.key
+    volumes:
+      - ./workers:/etc/ballast/workers:ro
+      - workers-tls:/etc/ballast/workers-tls:ro
+      - workers:/var/lib/ballast-workers # remembers which sections are stopped
+
 volumes:
   authority: {}
   certificates: {}
   n1: {}
   n2: {}
   n3: {}
+  workers: {}
+  workers-tls: {}

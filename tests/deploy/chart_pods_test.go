@@ -68,7 +68,7 @@ func TestEveryPodCanBePlacedAndSized(t *testing.T) {
 		"archive":      "map[pool:far] [{billing}] 100m pay off",
 		"sink-mail":    "map[pool:small] [{billing}] 200m post off",
 	}
-	for _, component := range []string{"sink-books", "sink-events", "sink-fraud", "worker-cards", "worker-pay"} {
+	for _, component := range []string{"workers", "worker-cards"} {
 		want[component] = "map[pool:small] [{billing}] 100m pay off"
 	}
 	if len(pods) != len(want) {
@@ -90,7 +90,7 @@ func withdraw(names ...string) string {
 func TestAWithdrawalThatMissesGetsAWarning(t *testing.T) {
 	for name, want := range map[string]string{
 		"writer/shop": "name writer/ballast-shop.", "reader/ballast-shop": "name writer/ballast-shop.",
-		"archiver/archive": "name archiver/ballast-archive.", "writer/ballast-shpo": "check the spelling", "member/ballast-1": "cut off",
+		"worker/workers": "name worker/ballast-workers.", "writer/ballast-shpo": "check the spelling", "member/ballast-1": "cut off",
 		"writer/ballast-shop": "",
 	} {
 		args := []string{"install", "ballast", folder + "chart", "--dry-run=client", "--set=" + strings.Join(everything, ",")}
@@ -106,15 +106,14 @@ func TestAWithdrawalThatMissesGetsAWarning(t *testing.T) {
 }
 
 func TestTheChartsOwnIdentitiesGetSuccessors(t *testing.T) {
-	values := slices.Concat(everything, []string{"workers.pay-2.image=example.com/pay", withdraw(
-		"operator/ballast-operator", "archiver/ballast-archive", "archiver/ballast-archive-2", "reader/ballast-prometheus",
-		"reader/ballast-sink-events", "writer/ballast-worker-pay", "writer/ballast-shop",
+	values := slices.Concat(everything, []string{"workers.cards-2.image=example.com/pay", withdraw(
+		"operator/ballast-operator", "worker/ballast-workers", "worker/ballast-workers-2", "reader/ballast-prometheus",
+		"writer/ballast-worker-cards", "writer/ballast-shop",
 	)})
 	for _, values := range [][]string{values, slices.Concat(values, certManager)} {
 		text, objects := render(t, values)
 		for old, successor := range map[string]string{
-			"operator": "operator-2", "archive": "archive-3", "prometheus": "prometheus-2", "sink-events": "sink-events-2",
-			"worker-pay": "worker-pay-3",
+			"operator": "operator-2", "workers": "workers-3", "prometheus": "prometheus-2", "worker-cards": "worker-cards-3",
 		} {
 			issued := strings.Contains(text, "--client=ballast-"+successor+"=") || objects["Certificate/ballast-"+successor].Kind != ""
 			if !issued || strings.Contains(text, "ballast-"+old+"-tls") {
@@ -124,27 +123,11 @@ func TestTheChartsOwnIdentitiesGetSuccessors(t *testing.T) {
 		if strings.Contains(text, "ballast-shop-2") {
 			t.Error("a withdrawn caller is admitted again")
 		}
-		if !strings.Contains(text, "ballast sink set kafka/events --owner cert:ballast-sink-events-2") {
-			t.Error("nothing says how the sink's successor gets its position")
-		}
 	}
 	hook, err := template(t, values, "--is-upgrade", "--show-only=templates/spare-check.yaml")
 	must(t, err)
 	if !regexp.MustCompile(`(?s)ballast-operator-tls.*ballast-operator-2-tls`).Match(hook) {
 		t.Errorf("the hook runs before the successor exists, so it needs both Secrets:\n%s", hook)
-	}
-}
-
-func TestTheArchiverHasAStandbyAndAddsNoClusterDuringARecovery(t *testing.T) {
-	for value, want := range map[string]string{
-		"recovery=false": "2 --standby", "archive.replicas=1": "1 ", "archive.volumes[0].name=disk": "1 ",
-		"archive.volumes[0].name=nfs,archive.replicas=2": "2 --standby", "recovery=true": "2 --standby --continue-only",
-	} {
-		_, objects := render(t, slices.Concat(everything, []string{value}))
-		spec := objects["Deployment/ballast-archive"].Spec
-		if got := fmt.Sprint(spec.Replicas, " ", strings.Join(spec.Template.Spec.Containers[0].Command[5:], " ")); got != want {
-			t.Errorf("%s: got %q, want %q", value, got, want)
-		}
 	}
 }
 

@@ -63,12 +63,15 @@ type object struct {
 		SecretName string `yaml:"secretName"`
 		Replicas   int
 		URIs       []string
+		Selector   map[string]any
+		Ports      []struct{ Port int }
 		Groups     []any
 		Template   struct {
 			Spec struct {
 				Containers []struct {
 					Command, Args []string
 					Env           []struct{ Name, Value string }
+					EnvFrom       []struct{ Prefix string } `yaml:"envFrom"`
 				}
 			}
 		}
@@ -86,11 +89,17 @@ func render(t *testing.T, values []string, flags ...string) (string, map[string]
 	t.Helper()
 	text, err := template(t, values, flags...)
 	must(t, err)
+	return string(text), parseManifests(t, text)
+}
+
+func parseManifests(t *testing.T, text []byte) map[string]object {
+	t.Helper()
 	objects := map[string]object{}
 	for decoder := yaml.NewDecoder(bytes.NewReader(text)); ; {
 		var node yaml.Node
-		if err = decoder.Decode(&node); errors.Is(err, io.EOF) {
-			return string(text), objects
+		err := decoder.Decode(&node)
+		if errors.Is(err, io.EOF) {
+			return objects
 		}
 		var o object
 		var named struct{ Metadata struct{ Name string } }
@@ -155,28 +164,6 @@ func TestChartConfiguresMembersCorrectly(t *testing.T) {
 	}
 }
 
-func TestChartRunsSinksAndWorkers(t *testing.T) {
-	_, objects := render(t, everything)
-	for name, want := range map[string]string{
-		"sink-books":   "ballast sink postgres --connect host=db --create-if-missing --status-address=:9187",
-		"sink-mail":    "ballast sink webhook --name mail --url https://shop.example/events --status-address=:9187",
-		"sink-events":  "ballast sink kafka --name events --brokers kafka:9093 --status-address=:9187",
-		"sink-fraud":   "ballast sink nats --name fraud --url tls://nats:4222 --status-address=:9187",
-		"worker-pay":   "ballast topup worker --processor https://shop.example/pay",
-		"worker-cards": "",
-	} {
-		if got := strings.Join(objects["Deployment/ballast-"+name].Spec.Template.Spec.Containers[0].Command, " "); got != want {
-			t.Errorf("%s runs %q, want %q", name, got, want)
-		}
-	}
-	if replicas := objects["Deployment/ballast-sink-fraud"].Spec.Replicas; replicas != 2 {
-		t.Errorf("a sink with a standby has %d replicas", replicas)
-	}
-	if objects["ServiceMonitor/ballast-sink-mail"].Kind == "" {
-		t.Error("the webhook sink is not scraped")
-	}
-}
-
 // Kubernetes gives the labels of a StatefulSet's selector to its pods and to its claims.
 func TestTheManualDeletesOnlyWithinOneRelease(t *testing.T) {
 	manual, err := os.ReadFile("../../docs/operating/kubernetes.md")
@@ -204,7 +191,7 @@ func TestChartSetsUpARecovery(t *testing.T) {
 	for _, recovery := range []bool{false, true} {
 		text, objects := render(t, slices.Concat(everything, folderOnBoth, []string{fmt.Sprint("recovery=", recovery)}))
 		for _, name := range []string{"worker-pay", "worker-cards", "sink-mail", "sink-books", "archive"} {
-			if stopped := objects["Deployment/ballast-"+name].Spec.Replicas == 0; stopped != (recovery && name != "archive") {
+			if stopped := runningWorkers(t, objects)[name] == ""; stopped != (recovery && name != "archive") {
 				t.Errorf("recovery=%v: %s is stopped: %v", recovery, name, stopped)
 			}
 		}
@@ -272,7 +259,8 @@ func TestOnlyAnInstallMakesThePermit(t *testing.T) {
 
 func TestEveryCertificateThatIsUsedIsIssued(t *testing.T) {
 	issuedByName := regexp.MustCompile(`^--(?:member|client)=([^=]+)=`)
-	for _, values := range [][]string{everything, slices.Concat(everything, certManager)} {
+	separate := slices.Concat(everything, []string{"separateWorkerCertificates=true"})
+	for _, values := range [][]string{everything, separate, slices.Concat(everything, certManager), slices.Concat(separate, certManager)} {
 		text, objects := render(t, values)
 		issued := map[string]bool{}
 		for _, o := range objects {
@@ -323,9 +311,13 @@ func TestComposeFileConfiguresMembersCorrectly(t *testing.T) {
 		Services map[string]struct {
 			Environment map[string]string
 			Ports       []string
+			Volumes     []any
 		}
 	}
 	must(t, yaml.Unmarshal([]byte(read(t, "compose/compose.yaml")), &file))
+	if volumes := fmt.Sprint(file.Services["workers"].Volumes); regexp.MustCompile(`authority:|certificates:|^\[]$`).MatchString(volumes) {
+		t.Errorf("the workers must have their own key and no other: %s", volumes)
+	}
 	for _, name := range []string{"n1", "n2", "n3"} {
 		service := file.Services[name]
 		service.Environment["BALLAST_DATA_DIR"] = "/var/lib/ballast/data" // as the image sets it

@@ -106,7 +106,7 @@ func TestNetworkPolicyAdmitsOnlyThoseNamed(t *testing.T) {
 	closed := renderNetwork(t, "networkPolicy.enabled=true")
 	named := renderNetwork(t, "networkPolicy.enabled=true", "networkPolicy.callers[0].podSelector.matchLabels.app=shop",
 		"networkPolicy.operators[0].podSelector.matchLabels.app=prometheus")
-	own := []string{"archive", "certificates", "member", "sink-books", "sink-events", "sink-fraud", "sink-mail", "worker-cards", "worker-pay"}
+	own := []string{"certificates", "member", "worker-cards", "workers"}
 	operators := append([]string{"prometheus"}, own...)
 	callers := append([]string{"shop"}, operators...)
 	for _, c := range []struct {
@@ -122,8 +122,8 @@ func TestNetworkPolicyAdmitsOnlyThoseNamed(t *testing.T) {
 		{named, "member", 7401, callers},
 		{named, "member", 7431, callers},
 		{named, "member", 7441, callers},
-		{named, "archive", 9187, operators},
-		{named, "sink-mail", 9187, operators},
+		{named, "workers", 9187, operators},
+		{named, "workers", 9191, operators},
 		{named, "worker-cards", 8080, append([]string{"stranger"}, callers...)},
 	} {
 		if got := c.in.reach(c.to, c.port); !slices.Equal(got, slices.Sorted(slices.Values(c.want))) {

@@ -79,7 +79,7 @@ func TestTheImageKnowsVancouversTime(t *testing.T) {
 func TestOnlyTheArchivesPodsGetItsServiceAccount(t *testing.T) {
 	values := append(slices.Clone(everything), "archive.serviceAccountName=uploads")
 	all, _ := render(t, values)
-	own, _ := render(t, values, "--show-only=templates/archive.yaml")
+	own, _ := render(t, values, "--show-only=templates/archive.yaml", "--show-only=templates/workers.yaml")
 	const line = `serviceAccountName: "uploads"`
 	if strings.Count(all, line) != 2 || strings.Count(own, line) != 2 {
 		t.Errorf("%d pods have the account, %d of them the archive's", strings.Count(all, line), strings.Count(own, line))

@@ -1,20 +1,22 @@
 {{/*
-A Deployment of a client with its own certificate. Takes (list $ COMPONENT SPEC). SPEC has the fields of a worker in
-values.yaml. With `status: true` the client serves /status and /metrics on port 9187, and its old pods end before new ones start.
-With `rolling: true` they are replaced one at a time instead, which a pod on a dead node cannot block.
+A Deployment of a client. Takes (list $ COMPONENT SPEC). SPEC has the fields of a worker in values.yaml, and `identity`, the name in
+its certificate. With `status: true` the client serves /status and /metrics on port 9187, and its old pods end before new ones
+start. With `maxUnavailable`, so many are replaced at a time instead, which a pod on a dead node cannot block.
 */}}
 {{- define "ballast.client" -}}
 {{- $root := first . }}{{ $component := index . 1 }}{{ $spec := last . -}}
 {{- $name := printf "%s-%s" (include "ballast.name" $root) $component -}}
-{{- $pod := include "ballast.otherPod" (list $root $component $spec.resources $root.Values.clientResources) | fromJson }}
+{{- $pod := include "ballast.otherPod" (list $root $component $spec.resources $root.Values.clientResources) | fromJson -}}
+{{- with $spec.annotations }}{{ $_ := set $pod "annotations" (merge . ($pod.annotations | default dict)) }}{{ end }}
 ---
 apiVersion: apps/v1
 kind: Deployment
 metadata: {{- include "ballast.metadata" (list $root $name $component) | nindent 2 }}
 spec:
-  replicas: {{ if and $root.Values.recovery (ne $component "archive") }}0{{ else }}{{ dig "replicas" 1 $spec }}{{ end }}
-  {{- if $spec.rolling }}
-  strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 0, maxUnavailable: 1}}
+  replicas: {{ $spec.replicas }}
+  {{- if $spec.maxUnavailable }}
+  minReadySeconds: 5
+  strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 0, maxUnavailable: {{ $spec.maxUnavailable }}}}
   {{- else if $spec.status }}
   strategy: {type: Recreate}
   {{- end }}
@@ -25,7 +27,7 @@ spec:
     spec:
       {{- include "ballast.pod" $root | nindent 6 }}
       {{- include "ballast.placement" (list $pod 6) }}
-      {{- if gt (dig "replicas" 1 $spec | int) 1 }}
+      {{- if gt (int $spec.replicas) 1 }}
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
@@ -33,7 +35,7 @@ spec:
           labelSelector:
             matchLabels: {{- include "ballast.selector" (list $root $component) | nindent 14 }}
       {{- end }}
-      automountServiceAccountToken: false
+      automountServiceAccountToken: {{ $spec.callsKubernetes | default false }}
       {{- with $spec.serviceAccountName }}
       serviceAccountName: {{ quote . }}
       {{- end }}
@@ -59,18 +61,6 @@ spec:
       volumes:
         - {name: tmp, emptyDir: {}}
         # Not the default mode, because other users must not read the key.
-        - {name: client, secret: {secretName: {{ include "ballast.identity" (list $root $component) }}-tls, defaultMode: 0440}}
+        - {name: client, secret: {secretName: {{ $spec.identity }}-tls, defaultMode: 0440}}
         {{- with $spec.volumes }}{{ toYaml . | nindent 8 }}{{ end }}
-{{- if $spec.status }}
----
-apiVersion: v1
-kind: Service
-metadata: {{- include "ballast.metadata" (list $root $name $component) | nindent 2 }}
-spec:
-  clusterIP: None
-  publishNotReadyAddresses: true
-  selector: {{- include "ballast.selector" (list $root $component) | nindent 4 }}
-  ports:
-    - {name: status, port: 9187, targetPort: status}
-{{- end }}
 {{- end -}}

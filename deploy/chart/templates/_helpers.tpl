@@ -57,9 +57,15 @@ labels:
 {{- define "ballast.clients" -}}
 {{- $roles := dict "operator" "operator" -}}
 {{- if .Values.monitoring.enabled }}{{ $_ := set $roles "prometheus" "reader" }}{{ end -}}
-{{- if .Values.archive.enabled }}{{ $_ := set $roles "archive" "archiver" }}{{ end -}}
-{{- range $name, $sink := .Values.sinks }}{{ $_ := set $roles (printf "sink-%s" $name) "reader" }}{{ end -}}
-{{- range $name, $worker := .Values.workers }}{{ $_ := set $roles (printf "worker-%s" $name) ($worker.role | default "writer") }}{{ end -}}
+{{- $separate := (include "ballast.handover" . | fromJson).separate -}}
+{{- range $component, $spec := include "ballast.sections" . | fromJson -}}
+{{- if $separate -}}
+{{- $_ := set $roles $component ($spec.role | default (get (dict "archive" "archiver" "sink" "reader" "topup" "writer") (first $spec.command))) -}}
+{{- else }}{{ $_ := set $roles (include "ballast.workersClient" $) "worker" }}{{ end -}}
+{{- end -}}
+{{- range $name, $worker := .Values.workers -}}
+{{- if $worker.image }}{{ $_ := set $roles (printf "worker-%s" $name) ($worker.role | default "writer") }}{{ end -}}
+{{- end -}}
 {{- range $name, $role := .Values.clients -}}
 {{- if hasKey $roles $name }}{{ fail (printf "clients.%s: the chart uses this name itself; choose another" $name) }}{{ end -}}
 {{- $_ := set $roles $name $role -}}

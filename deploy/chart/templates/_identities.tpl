@@ -42,9 +42,9 @@ warning: {{ $withdrawn }} is withdrawn, but this release has no such certificate
 warning: {{ $withdrawn }} in withdrawn_certificates does not match the client {{ $meant }}. To withdraw that client, name {{ get $roles $meant }}/{{ $current }}.
 {{- else if ne $name $current }}
 {{ $withdrawn }} is withdrawn. Its successor is {{ $role }}/{{ $current }}, with a new key in the Secret {{ $current }}-tls.
-{{- range $sink, $spec := $.Values.sinks }}{{ if and (eq $owner (printf "sink-%s" $sink)) (not $spec.connect) }}
-The sink sends nothing until you run: ballast sink set {{ if $spec.kafka }}kafka/{{ else if $spec.nats }}nats/{{ end }}{{ $sink }} --owner cert:{{ $current }}
-{{- end }}{{ end }}
+{{- if hasPrefix "sink-" $owner }}
+A webhook, Kafka or NATS sink sends nothing until you run: ballast sink set NAME --owner {{ $current }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- end -}}

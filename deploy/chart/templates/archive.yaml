@@ -1,16 +1,7 @@
-{{- if .Values.archive.enabled -}}
+{{- if and .Values.archive.enabled .Values.archive.verify.enabled -}}
 {{- $archive := .Values.archive -}}
 {{- $target := required "archive.target is missing: s3://BUCKET/PREFIX" $archive.target -}}
 {{- $envFrom := $archive.secret | empty | ternary list (list (dict "secretRef" (dict "name" $archive.secret))) -}}
-{{- $command := list "ballast" "archive" "run" $target "--status-address=:9187" -}}
-{{- /* A volume may be one that only a single node can mount. */ -}}
-{{- $replicas := $archive.replicas | default ($archive.volumes | empty | ternary 2 1) | int -}}
-{{- if gt $replicas 1 }}{{ $command = append $command "--standby" }}{{ end -}}
-{{- /* A drill has production's target, and must not write to it. */ -}}
-{{- if .Values.recovery }}{{ $command = append $command "--continue-only" }}{{ end -}}
-{{- $spec := dict "command" $command "envFrom" $envFrom "status" true "replicas" $replicas "rolling" (gt $replicas 1) -}}
-{{- include "ballast.client" (list . "archive" (merge $spec (pick $archive "args" "serviceAccountName" "volumes" "volumeMounts"))) -}}
-{{- if $archive.verify.enabled }}
 {{- if and (contains "--encrypt-to" (join " " $archive.args)) (not $archive.verify.identitySecret) }}
 {{- fail "the trial restore cannot read an encrypted archive: set archive.verify.identitySecret, or set archive.verify.enabled to false and run it elsewhere" }}
 {{- end }}
@@ -61,10 +52,9 @@ spec:
                 {{- with $archive.volumeMounts }}{{ toYaml . | nindent 16 }}{{ end }}
           volumes:
             - {name: tmp, emptyDir: {}}
-            - {name: client, secret: {secretName: {{ include "ballast.identity" (list . "archive") }}-tls, defaultMode: 0440}}
+            - {name: client, secret: {secretName: {{ include "ballast.workerIdentity" (list . "archive") }}-tls, defaultMode: 0440}}
             {{- with $archive.verify.identitySecret }}
             - {name: identity, secret: {secretName: {{ quote . }}, defaultMode: 0440}}
             {{- end }}
             {{- with $archive.volumes }}{{ toYaml . | nindent 12 }}{{ end }}
-{{- end }}
 {{- end }}

@@ -5,6 +5,7 @@
 {{- if and $withdrawn (hasKey (.Values.config | default dict) "withdrawn_certificates") -}}
 {{- fail "withdrawnCertificates would be overridden: remove config.withdrawn_certificates" -}}
 {{- end -}}
+{{- $withdrawn = concat $withdrawn (include "ballast.handover" . | fromJson).withdrawn | uniq -}}
 # What members apply while they run. A changed environment variable would restart them.
 apiVersion: v1
 kind: ConfigMap

@@ -28,7 +28,7 @@ spec:
         {{- end }}
       from: {{- concat $operators (.callers | default list) | toYaml | nindent 8 }}
 ---
-# The archiver and the sinks show their status without a certificate. Workers are your programs, and are left alone.
+# The archiver and the sinks show their status without a certificate. Your own programs are left alone.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata: {{- include "ballast.metadata" (list $ (printf "%s-clients" $name) "client") | nindent 2 }}
@@ -45,6 +45,10 @@ spec:
           {{- end }}
   policyTypes: [Ingress]
   ingress:
-    - ports: [{port: 9187}]
+    - ports:
+        - port: 9187
+        {{- range $component, $port := omit (include "ballast.sharedPorts" $ | fromJson) "archive" }}
+        - port: {{ $port }}
+        {{- end }}
       from: {{- toYaml $operators | nindent 8 }}
 {{- end }}{{ end }}

@@ -32,6 +32,9 @@ spec:
           args:
             - --timeout=20s
             - --rollout={{ include "ballast.members" . | fromJsonArray | join "," }}
+            {{- if has "worker" (include "ballast.clients" . | fromJson | values) }}
+            - --worker-role
+            {{- end }}
           {{- include "ballast.container" . | nindent 10 }}
           env: {{- include "ballast.clientEnv" . | nindent 12 }}
           resources: {{- toYaml $pod.resources | nindent 12 }}

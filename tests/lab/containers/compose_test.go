@@ -81,6 +81,15 @@ func TestCompose(t *testing.T) {
 		await(t, admin+threeVotersServe)
 	}
 	sh(t, "touch permit && chmod 666 permit")
+	sh(t, `mkdir workers; echo `+secretOf("mail")+` >workers/secret; cat >workers/workers.toml <<END
+[archive]
+target = "/var/lib/ballast"
+[webhook]
+target = "http://host.containers.internal:8099/mail"
+flags = "--allow-http --kind credit --after 0"
+files = ["secret"]
+END`)
+	s := openShop(t)
 	up()
 	t.Log("\n" + sh(t, admin+"status"))
 	sh(t, admin+"ledger create usd --asset USD --scale 2; "+admin+"account create alice --ledger usd; "+admin+"credit alice 21")
@@ -95,19 +104,26 @@ func TestCompose(t *testing.T) {
 		}
 	}
 	hasBalance()
+	s.check(t, "mail", 1)
+	const workers = "podman exec lab_workers_1 ballast "
+	t.Log("\n" + await(t, workers+"archive list /var/lib/ballast"))
+	sh(t, workers+"workers stop webhook")
 
 	sh(t, "podman-compose down; podman volume rm lab_n1")
 	up()
 	hasBalance()
+	t.Log(await(t, admin+"status | grep 'webhook.*stopped'"))
+	sh(t, admin+"debit alice 1; "+admin+"credit alice 1; "+workers+"workers start webhook")
+	s.check(t, "mail", 2)
 	t.Log("n1 lost its volume and is back; alice still has 21.00")
 
 	sh(t, "podman tag "+image+" localhost/newer:1")
 	t.Setenv("BALLAST_IMAGE", "localhost/newer:1")
-	for _, service := range []string{"n1", "n2", "n3", "admin"} {
+	for _, service := range []string{"n1", "n2", "n3", "admin", "workers"} {
 		sh(t, "podman rm --force lab_"+service+"_1; podman-compose up -d --no-deps "+service)
 		await(t, admin+threeVotersServe)
 	}
-	sh(t, "test $(podman inspect --format '{{.ImageName}}' lab_{n1,n2,n3,admin}_1 | grep -c newer) = 4")
+	sh(t, "test $(podman inspect --format '{{.ImageName}}' lab_{n1,n2,n3,admin,workers}_1 | grep -c newer) = 5")
 	hasBalance()
 
 	sh(t, admin+"backup - >BACKUP_FILE")
