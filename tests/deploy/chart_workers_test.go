@@ -64,7 +64,8 @@ func TestTheChartsWorkersShareOneDeployment(t *testing.T) {
 	}
 	spec := objects["Deployment/ballast-workers"].Spec
 	container := spec.Template.Spec.Containers[0]
-	if got := fmt.Sprint(spec.Replicas, container.Command[:3], container.EnvFrom); got != "2 [ballast workers run] [{ARCHIVE__} {SINK_MAIL__}]" {
+	const deployment = "2 [ballast workers run] [{ARCHIVE__} {SINK_MAIL__}]"
+	if got := fmt.Sprint(spec.Replicas, container.Command[:3], container.EnvFrom); got != deployment {
 		t.Errorf("the Deployment has %s", got)
 	}
 	if last := container.Env[len(container.Env)-1].Name; last != sharedSections(t, objects)["sink-mail-2"].EnvPrefix+"BALLAST_WEBHOOK_SECRET" {
@@ -91,6 +92,7 @@ func issuedClients(manifests string) string {
 
 func TestAWorkerRunsApartIfItsValuesNeedAPodOfTheirOwn(t *testing.T) {
 	const mount = "sinks.mail.volumeMounts[0].name=v,sinks.mail.volumeMounts[0].mountPath=/keys,sinks.mail.volumes[0].name=v,"
+	const taken = "sinks.books.volumeMounts[0].name=v,sinks.books.volumeMounts[0].mountPath=/keys,sinks.mail.volumes[0].configMap.name=ca"
 	for value, want := range map[string]string{
 		"sinks.mail.replicas=0":                           "",
 		"sinks.mail.replicas=1":                           "1 apart",
@@ -102,7 +104,7 @@ func TestAWorkerRunsApartIfItsValuesNeedAPodOfTheirOwn(t *testing.T) {
 		"sinks.mail.env[0].name=HTTPS_PROXY":              "shared",
 		mount + "sinks.mail.volumes[0].nfs.path=/":        "1 apart",
 		mount + "sinks.mail.volumes[0].configMap.name=ca": "shared",
-		mount + "sinks.mail.volumes[0].configMap.name=ca,sinks.books.volumeMounts[0].name=v,sinks.books.volumeMounts[0].mountPath=/keys": "2 apart",
+		mount + taken: "2 apart",
 	} {
 		_, objects := render(t, slices.Concat(everything, []string{value}))
 		if got, _, _ := strings.Cut(runningWorkers(t, objects)["sink-mail"], ":"); got != want {

@@ -25,7 +25,8 @@ func TestKubernetesUpgrade(t *testing.T) {
 	withRelease.prepare = fmt.Sprintf(`git clone --quiet --shared . "$DIR/source"; git -C "$DIR/source" checkout --quiet %s
 		(cd "$DIR/source"
 		[ -n "${BALLAST_LAB_RELEASED_IMAGE:-}" ] || PGO=off DIST="$DIR/source/dist" make -s image ARCHES=$(go env GOARCH)
-		cp ${BALLAST_LAB_RELEASED_IMAGE:-dist/*_image_*.tar} ../released.tar; helm package deploy/chart --destination ../released); rm -rf "$DIR/source"
+		cp ${BALLAST_LAB_RELEASED_IMAGE:-dist/*_image_*.tar} ../released.tar
+		helm package deploy/chart --destination ../released); rm -rf "$DIR/source"
 		%s`, released, kubernetes.prepare)
 	if !withRelease.enter(t) {
 		return
