@@ -99,7 +99,7 @@ func feedOfAll() (entries []*ballastv1.Entry, words []string) {
 		topUp(&ballastv1.TopUpChange{Ended: true}))
 	add("top-up t1 of 30.00 for alice: it is not known whether the charge succeeded; it stays open",
 		ballastv1.EntryKind_ENTRY_KIND_TOP_UP_UNKNOWN, topUp(&ballastv1.TopUpChange{}))
-	add("top-up t1 of 30.00 for alice taken back before it was leased",
+	add("top-up t1 of 30.00 for alice ended without a charge",
 		ballastv1.EntryKind_ENTRY_KIND_TOP_UP_CANCELLED, topUp(&ballastv1.TopUpChange{Ended: true}))
 	add("account alice is closed", ballastv1.EntryKind_ENTRY_KIND_ACCOUNT_CLOSED, &ballastv1.Entry{CreditAccount: "alice"})
 	return entries, words
