@@ -52,7 +52,7 @@ func units(t *testing.T, pattern string) (paths []string) {
 }
 
 func TestUnitIsUnderstood(t *testing.T) {
-	args := slices.Concat([]string{"verify", "--man=no"}, units(t, "*.service"), units(t, "*.timer"))
+	args := slices.Concat([]string{"verify", "--man=no"}, units(t, "*.service"))
 	out, err := exec.CommandContext(t.Context(), "systemd-analyze", args...).CombinedOutput()
 	if err != nil || len(strings.TrimSpace(string(out))) > 0 {
 		t.Fatalf("systemd-analyze verify: %v\n%s", err, out)

@@ -12,7 +12,6 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/fsm"
-	"github.com/ballastdb/ballast/internal/testing/pgtest"
 )
 
 const (
@@ -132,7 +131,6 @@ func upgradeAndGoBack(t *testing.T) {
 	m.succeeds(apply, "nothing to do")
 
 	m.upgradeTo(releasedVersion, "")
-	pgtest.Do(t, m.co.database, "DROP SCHEMA ballast CASCADE") // the old sink refuses migrated tables, and fills new ones
 	m.wantUnits(oldUnits, 12)
 	m.co.awaitEntries(m.entries(m.c))
 	m.succeeds(asReleased+apply+" --dry-run", "1. node-1: start ballast-topup")
