@@ -365,7 +365,7 @@ groups:
       - alert: BallastCondition
         expr: >-
           count_over_time(max by (job, instance, name) (ballast_condition{job="ballast",
-          name=~"cannot-forward|index-failing|index-uncached|snapshot-unreadable|snapshot-refused|membership-unclear|moved|erasure-overdue|http-certificate-ending|certificate-files|certificate-names|priced-top-ups-wait"})[5m:15s]) > 2
+          name=~"cannot-forward|index-failing|index-uncached|snapshot-unreadable|snapshot-refused|membership-unclear|moved|erasure-overdue|http-certificate-ending|certificate-files|certificate-names|priced-top-ups-wait|sink-name-taken"})[5m:15s]) > 2
         for: 15m
         labels: {severity: ticket}
         annotations:
