@@ -12,6 +12,7 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/panics"
+	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -22,6 +23,8 @@ const (
 	saveInterval = 200 * time.Millisecond
 	// releaseTimeout limits the last save of a process that stops.
 	releaseTimeout = 5 * time.Second
+	// answerTimeout is how long such a process waits for answers, so that the next repeats nothing.
+	answerTimeout = 2 * time.Second
 )
 
 // Delivery sends entries to one kind of receiver, for one Turn. One goroutine calls its methods.
@@ -55,6 +58,8 @@ type Turn struct {
 
 	inFlight int
 	answers  chan func()
+	// processErr returns an error once the process stops.
+	processErr func() error
 	// stopped is the error that the Delivery has given to Stop.
 	stopped error
 }
@@ -75,6 +80,22 @@ func (t *Turn) Go(request, finish func()) {
 	}()
 }
 
+// RequestContext returns the context of one request. It ends with the turn's context, but a little
+// later if the process stops, because the lease lasts longer.
+func (t *Turn) RequestContext(turn context.Context, timeout time.Duration) (_ context.Context, done func()) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(turn), timeout)
+	forget := context.AfterFunc(turn, func() {
+		if t.processErr() != nil {
+			_ = wait.For(ctx, min(answerTimeout, t.Lease/3)) // it ends early with the request
+		}
+		cancel()
+	})
+	return ctx, func() {
+		forget()
+		cancel()
+	}
+}
+
 // Stop makes the sink save its position and end with an error.
 func (t *Turn) Stop(err error) { t.stopped = err }
 
@@ -89,6 +110,7 @@ func (t *Turn) finish(do func()) {
 // run delivers until ctx ends, the lease is lost, or the feed cannot continue. If this process then
 // stops, it saves its position and frees the lease.
 func (t *Turn) run(ctx context.Context, d Delivery) error {
+	t.processErr = ctx.Err
 	leased, end := context.WithCancelCause(ctx)
 	expiry := time.AfterFunc(time.Until(t.leaseEnd()), func() { end(errLeaseEnded) })
 	defer expiry.Stop()

@@ -104,8 +104,8 @@ func (d *delivery) send(ctx context.Context, e *event) {
 	a := attempt{event: e, sentAt: time.Now()}
 	d.requests++
 	d.Go(func() {
-		ctx, cancel := context.WithTimeout(ctx, d.config.Timeout)
-		defer cancel()
+		ctx, done := d.RequestContext(ctx, d.config.Timeout)
+		defer done()
 		a.answer = d.config.Endpoint.sendEvent(ctx, e.entry)
 	}, func() {
 		d.requests--

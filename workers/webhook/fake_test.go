@@ -165,11 +165,13 @@ func (w *world) start(killAt int) *process {
 	endpoint.http.Transport = p
 	report := func(s workers.SinkStatus) { w.locked(func() { p.status = s }) }
 	sink := workers.SinkConfig{Name: "mail", After: new(uint64), Lease: w.lease, Logger: hclog.NewNullLogger(), Report: report}
-	go func() {
+	var running sync.WaitGroup
+	w.t.Cleanup(running.Wait) // a stop takes simulated time
+	running.Go(func() {
 		p.done <- Run(ctx, p, Config{
 			SinkConfig: sink, Endpoint: endpoint, Concurrency: 4, Timeout: 15 * time.Second, GiveUpAfter: w.giveUpAfter,
 		})
-	}()
+	})
 	return p
 }
 

@@ -328,6 +328,20 @@ func TestExpiredEntriesAreNeverSkippedSilently(t *testing.T) {
 	})
 }
 
+func TestACleanStopWaitsForTheAnswer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.add("a")
+		p := w.start(0)
+		synctest.Wait() // the request is on its way
+		p.stop()
+		if err := <-p.done; err != nil {
+			t.Fatal(err)
+		}
+		w.wantDone()
+	})
+}
+
 func TestARenewalsIDNeverChanges(t *testing.T) {
 	e := &ballastv1.Entry{Sequence: 7, Amount: 5, Ledger: "usd", OperationId: "period-1", DueTime: 8, Renewal: new(true)}
 	if got := workers.EventID(e); got != "evt_9fd85ef7db3157434c91ada19978867d" {
