@@ -350,13 +350,13 @@ var (
 		"do not keep real money in this cluster: it can never follow real time")
 )
 
-const renewCertificate = "on the machine with the certificate authority: ballast certs renew --ca-dir ca FILE; " +
-	"copy the new file to the member's host, then rename it over the old one"
+const renewCertificate = "with a plan, run ballast cluster apply plan; in Kubernetes or Compose, read the log of ballast-certificates " +
+	"or admin; otherwise run ballast certs renew --ca-dir ca FILE, copy the new file to the host, and rename it over the old one"
 
 // Certificates and tokens.
 var (
 	CertificateEnding = define("certificate-ending", Warning, "certificate-ending.md", "BallastCertificateEnding",
-		"a certificate expires within 30 days or a quarter of its life; critical within 7 days or a sixteenth, or if it is not valid yet",
+		"a certificate expires within 60 days or a quarter of its life; critical within 7 days or a sixteenth, or if it is not valid yet",
 		renewCertificate, "do not overwrite the file in place, do not turn TLS off, and do not set clocks back")
 	HTTPCertificateEnding = define("http-certificate-ending", Warning, "certificate-ending.md", "BallastCondition",
 		"`http_tls_certificate` expires soon, or has expired",
@@ -448,8 +448,8 @@ var (
 		"a worker's release is not the leader's",
 		"finish the upgrade with ballast cluster upgrade", "do not raise the cluster version before that")
 	WorkerCertificateEnding = define("worker-certificate-ending", Warning, "certificate-ending.md", "BallastWorkerCertificateEnding",
-		"a worker's certificate expires within 14 days",
-		"renew it, and replace its file on that host"+OrItsAuthority, "do not change the name in it")
+		"a worker's certificate expires within 60 days and a quarter of its life",
+		renewCertificate+OrItsAuthority, "do not change the name in it")
 	SinkSilent = define("sink-silent", Warning, "", "",
 		"a sink named with `--sink` does not answer",
 		"start it again with the same command: it continues where it stopped", "do not delete it or create its tables again: nothing is lost")

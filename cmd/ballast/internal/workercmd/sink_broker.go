@@ -37,7 +37,9 @@ func newSinkKafkaCommand(a *cli.App) *cobra.Command {
 	flags.StringVar(&config.SASL, "sasl", "", "log in with this `mechanism`: plain, scram-sha-256 or scram-sha-512")
 	flags.StringVar(&config.Compression, "compression", "none", "compress with this `codec`: gzip, snappy, lz4 or zstd")
 	cli.MarkRare(flags, brokersPage, "compression")
-	target := func() workers.Route { return workers.Route{Addresses: strings.Split(config.Brokers, ","), Place: config.Topic} }
+	target := func() workers.Route {
+		return workers.Route{Addresses: strings.Split(config.Brokers, ","), Place: config.Topic}
+	}
 	return brokerCommand(a, cmd, workerkind.Kafka, &config.Security, target, config.Check, config.Dial)
 }
 
