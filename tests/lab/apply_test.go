@@ -295,11 +295,15 @@ cp -a plan second`)
 		"node-1 still runs at a.example")
 	l.succeeds("ballast cluster plan --hosts a.example,b.example,c.example,d.example; "+apply+withPackage, "4 of 4 members answered")
 	l.succeeds("ballast cluster plan --hosts a.example,b.example,c.example; "+apply+" --remove node-4", examined)
+	load.end(false)
+}
 
+// TestApplyKeepsBadSettingsFromAStandby gives a section a file that no host has.
+func TestApplyKeepsBadSettingsFromAStandby(t *testing.T) {
+	l := openWithSSH(t)
 	const replan = "; ballast cluster plan --workers workers.toml; " + apply
-	l.succeeds(`echo 'topup.target = "https://10.77.0.254/pay"' > workers.toml` + replan)
-	l.fails(`echo 'topup.flags = "--secret-file nope"' >> workers.toml`+replan, "keeps its old settings", "topup ended")
+	l.succeeds(`echo 'topup.target = "https://10.77.0.254/pay"' > workers.toml; `+planByName+replan+withPackage+asNew, examined)
+	l.fails(`echo 'topup.flags = "--secret-file /nope"' >> workers.toml`+replan, "keeps its old settings", "topup ended")
 	l.fails(apply, "keeps its old settings")
 	l.succeeds("sed -i /nope/d workers.toml"+replan, "[1/1]")
-	load.end(false)
 }
