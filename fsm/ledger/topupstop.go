@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"slices"
+	"time"
 
 	"github.com/ballastdb/ballast/fsm/format"
 )
@@ -148,11 +149,17 @@ func foundNothing(op *format.Operation, d *topUpDraft) bool {
 	return d.stopped && len(op.Reference) == 0 && !op.GetTerms().Final
 }
 
+// shortestSearch is how long after its creation a top-up stays open, if its charge may have been
+// requested and is not found. Its end starts no back-off. So with a short key, a look-up that lags
+// would let the card be charged every few minutes, and none of the charges be credited.
+const shortestSearch = int64(time.Hour)
+
 // mayStillSucceed reports whether a worker's decline comes too early to end a top-up. A processor
 // may complete a charge late, so finding nothing is final only after the key's lifetime.
 func (u *unit) mayStillSucceed(op *format.Operation, d *topUpDraft) bool {
 	byWorker := op.GetTopUp().Lease != 0
-	return byWorker && foundNothing(op, d) && u.now() < d.chargeBy()
+	isSearched := d.lease > 1 && u.wasNeverTried(op, d) && u.now()-d.created < shortestSearch
+	return byWorker && (isSearched || foundNothing(op, d) && u.now() < d.chargeBy())
 }
 
 // wasNeverTried reports whether a decline only says that a last look-up has found no charge. A

@@ -104,7 +104,7 @@ const (
 	Reason_REASON_UNKNOWN_CODE Reason = 7
 	// The account that a read is about does not exist.
 	Reason_REASON_UNKNOWN_ACCOUNT Reason = 8
-	// The cluster was restored under another id, and no operator has allowed top-ups and webhooks yet.
+	// The cluster was restored or recovered, and no operator has allowed top-ups and events yet.
 	Reason_REASON_WORKERS_WAIT Reason = 12
 	// A read of the history ran out of time. Ask for less, or allow more time.
 	Reason_REASON_READ_TOO_LONG Reason = 13

@@ -32,8 +32,9 @@ const (
 	// Nothing was charged, and under this id nothing will be: the next top-up is made after the
 	// back-off, under another id. If the lease is for lookup only, a decline without a reference
 	// or a reason says that no charge was found. That cancels the top-up, and starts no back-off.
-	// During a stop, it counts as UNKNOWN from a worker until the top-up's `charge_by`, because the
-	// processor may complete a charge late.
+	// But the processor may complete a charge late. So from a worker, that decline counts as UNKNOWN
+	// until the top-up's `charge_by` during a stop, and until the top-up is an hour old if it has
+	// had an earlier lease.
 	TopUpOutcome_TOP_UP_OUTCOME_DECLINED TopUpOutcome = 2
 	// The outcome is unknown. The top-up stays open, and is leased again under the same id when the
 	// lease has ended.
