@@ -60,20 +60,29 @@ var (
 			JOIN (SELECT account::text, sum(coalesce(used, 0)) AS used FROM ballast_move.keys GROUP BY 1) k USING (account)
 			WHERE k.used <= i.used::numeric`,
 	}
+	pausesCheck = bookCheck{
+		fault:  "has left these accounts in ballast_move.topups, and their cards would be charged after a dispute or a refund",
+		before: "SELECT array_agg(account), array_agg(id) FROM ballast_move.incoming WHERE pauses",
+		after: `SELECT array_agg(format('%L after %L', i.account, i.id)) FROM unnest($1::text[], $2::text[]) i (account, id)
+			JOIN ballast_move.topups t ON t.account::text = i.account`,
+	}
 )
 
-// runBook books the rows of ballast_move.incoming, and empties that table. It adds the check of
-// the keys, if there are any.
+// runBook books the rows of ballast_move.incoming, and empties that table. It adds the checks of
+// the optional views that exist.
 func (m *Move) runBook(ctx context.Context, b *Booked, checks ...bookCheck) error {
 	var count int
-	var hasKeys bool
-	err := m.conn.QueryRow(ctx, `SELECT count(*), to_regclass('ballast_move.keys') IS NOT NULL
-		FROM ballast_move.incoming WHERE amount <> 0`).Scan(&count, &hasKeys)
-	if err != nil {
+	if err := m.conn.QueryRow(ctx, "SELECT count(*) FROM ballast_move.incoming WHERE amount <> 0").Scan(&count); err != nil {
 		return err
 	}
-	if hasKeys {
-		checks = append(checks, keysCheck)
+	for view, check := range map[string]bookCheck{"keys": keysCheck, "topups": pausesCheck} {
+		exists, err := m.hasView(ctx, view)
+		if err != nil {
+			return err
+		}
+		if exists {
+			checks = append(checks, check)
+		}
 	}
 	names, numbers := make([][]string, len(checks)), make([][]string, len(checks))
 	for i, c := range checks {

@@ -50,6 +50,10 @@ type copier struct {
 	standby *ballastv1.Account
 	wallets map[string]*wallet
 	keys    map[keyCap]key
+	// policies has the top-up policies that are on. It is nil until a switch has read them.
+	policies map[string]policy
+	// topUps has the ledger's top-ups by the ids of their payments.
+	topUps map[string]*ballastv1.Entry
 	// sent has what was sent under each id.
 	sent map[string]*sentID
 	// paymentsSent counts the payments among those ids.
@@ -78,6 +82,7 @@ type snapshot struct {
 	keys    []key
 	// uncapped has the caps that the ledger has and the view lacks.
 	uncapped []keyCap
+	policies []*ballastv1.Operation
 }
 
 // Copy makes the ledger equal to one snapshot of the views. PostgreSQL goes on serving.
@@ -97,7 +102,7 @@ func (m *Move) newCopier(ctx context.Context, c *client.Client) (*copier, error)
 	}
 	k := &copier{
 		Move: m, client: c, scale: ledger.GetScale(), wallets: map[string]*wallet{}, keys: map[keyCap]key{}, sent: map[string]*sentID{},
-		Copied: Copied{Ledger: m.ledger, Warnings: []string{}},
+		topUps: map[string]*ballastv1.Entry{}, Copied: Copied{Ledger: m.ledger, Warnings: []string{}},
 	}
 	if err := k.checkSettled(ctx); err != nil {
 		return nil, err
@@ -117,6 +122,9 @@ func (m *Move) newCopier(ctx context.Context, c *client.Client) (*copier, error)
 		if a.GetParent() == "" {
 			k.wallets[a.GetId()] = &wallet{ours: a.GetPosted(), exists: true}
 		}
+	}
+	if err := k.findTopUps(ctx); err != nil {
+		return nil, err
 	}
 	return k, k.catchUp(ctx)
 }
@@ -214,6 +222,9 @@ func (k *copier) read(ctx context.Context) (s snapshot, err error) {
 	if err == nil {
 		s.keys, s.uncapped, err = k.readKeys(ctx)
 	}
+	if err == nil && k.policies != nil {
+		s.policies, err = k.readPolicies(ctx)
+	}
 	return s, err
 }
 
@@ -293,7 +304,7 @@ func (k *copier) send(ctx context.Context, s snapshot) error {
 		err := inCalls(ctx, accounts, k.sendBalances)
 		if err == nil && round == 0 {
 			err = errors.Join(inCalls(ctx, s.changes, k.sendChanges), k.sendRefunds(ctx), k.removeCaps(ctx, s.uncapped),
-				k.sendKeys(ctx, s.keys))
+				k.sendKeys(ctx, s.keys), inCalls(ctx, s.policies, k.sendPolicies))
 		}
 		if err == nil {
 			err = k.refusals()

@@ -32,6 +32,19 @@ func (m *Move) findFences(ctx context.Context) (err error) {
 	return err
 }
 
+// checkFences refuses a fence that lets new rows pass, because the ledger would lack them.
+func (m *Move) checkFences(ctx context.Context) error {
+	const onInsert = 4 // a bit of tgtype
+	var tables []string
+	err := m.conn.QueryRow(ctx, `SELECT array_agg(name) FROM (SELECT tgrelid::regclass::text AS name FROM pg_trigger
+		WHERE tgfoid = to_regproc('ballast_move.fence') GROUP BY 1 HAVING bit_or(tgtype::int) & $1 = 0) open`, onInsert).Scan(&tables)
+	if err == nil && len(tables) > 0 {
+		return fmt.Errorf("nothing was changed, because the fence lets new rows into %s, and Ballast would lack a customer who signs up "+
+			"during the switch. Begin the trigger with BEFORE INSERT OR UPDATE, and see in_both in %s", strings.Join(tables, " and "), guide)
+	}
+	return err
+}
+
 // stopWriters waits for the transactions that have written to the fenced tables, and makes later
 // ones wait until ours ends. It returns since when they wait, and takes no snapshot.
 func (m *Move) stopWriters(ctx context.Context) (since time.Time, err error) {
@@ -57,8 +70,12 @@ func (m *Move) stopWriters(ctx context.Context) (since time.Time, err error) {
 		}
 		tables = append(tables[1:], tables[0]) // the writers may lock in another order
 	}
-	return since, fmt.Errorf("a transaction that has written to %s stays open, so nothing was changed. Find it in pg_stat_activity, "+
-		"and run the command again when it has ended", strings.Join(tables, " or "))
+	return since, errStaysOpen(strings.Join(tables, " or "))
+}
+
+func errStaysOpen(tables string) error {
+	return fmt.Errorf("a transaction that has written to %s stays open, so nothing was changed. Find it in pg_stat_activity, "+
+		"and run the command again when it has ended", tables)
 }
 
 // setFences raises or lifts the fences. ALWAYS also stops sessions that replicate.

@@ -36,6 +36,8 @@ type incoming struct {
 	last *ballastv1.Entry
 	// refusable has the entries whose repeat PostgreSQL could have refused.
 	refusable []int64
+	// unnamed has the top-ups that lack the processor's id.
+	unnamed []int64
 }
 
 // add takes the next entry.
@@ -76,6 +78,11 @@ func (in *incoming) addRows(ctx context.Context, e *ballastv1.Entry) error {
 	if in.serving == Postgres && isRefusable(e) {
 		in.refusable = append(in.refusable, int64(e.GetSequence()))
 	}
+	if isTopUp(e) && e.GetReference() == "" {
+		in.unnamed = append(in.unnamed, int64(e.GetSequence()))
+	}
+	// A chargeback has the mark only if it begins a pause, but the table may not be paused yet.
+	pauses := e.GetPausesTopUps() || e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_CHARGEBACK
 	var spender *string
 	if keys := e.GetSpenders(); len(keys) > 0 {
 		spender = &keys[0]
@@ -87,7 +94,7 @@ func (in *incoming) addRows(ctx context.Context, e *ballastv1.Entry) error {
 		units := []int64{-moved, moved}[i]
 		in.rows = append(in.rows, []any{
 			int64(e.GetSequence()), id, account, amount.Format(units, e.GetScale()), kindOf(e, units), spender, e.GetReference(), at,
-			automatic, undoes,
+			automatic, undoes, pauses && units < 0,
 		})
 		id += secondSide
 	}
@@ -99,10 +106,17 @@ func idOf(e *ballastv1.Entry) string {
 	if standby.IsAutomatic(e) || e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_ACCOUNT_CREATED {
 		return fmt.Sprint("ballast-entry-", e.GetSequence())
 	}
+	if isTopUp(e) { // the processor's webhooks name the payment
+		return cmp.Or(e.GetReference(), e.GetTopUp().GetId())
+	}
 	if hold := activity.HoldOf(e); hold != "" && (activity.BeginsCharge(e) || !e.GetHold().GetInParts()) {
 		return hold
 	}
 	return e.GetOperationId()
+}
+
+func isTopUp(e *ballastv1.Entry) bool {
+	return e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_TOP_UP_SUCCEEDED
 }
 
 // undoneBy returns the id of the payment or charge that an entry takes back. For a won dispute it
@@ -150,7 +164,7 @@ func kindOf(e *ballastv1.Entry, units int64) string {
 }
 
 func (in *incoming) flush(ctx context.Context) error {
-	columns := []string{"entry", "id", "account", "amount", "kind", "spender", "reference", "at", "automatic", "undoes"}
+	columns := []string{"entry", "id", "account", "amount", "kind", "spender", "reference", "at", "automatic", "undoes", "pauses"}
 	_, err := in.conn.CopyFrom(ctx, pgx.Identifier{"ballast_move", "incoming"}, columns, pgx.CopyFromRows(in.rows))
 	in.rows = in.rows[:0]
 	return err
@@ -185,7 +199,7 @@ func (m *Move) book(ctx context.Context, from source, b *Booked) error {
 		err = m.setFences(ctx, false)
 	}
 	if err == nil {
-		err = m.setAside(ctx, in.refusable, b)
+		err = in.setAside(ctx, b)
 	}
 	if err == nil {
 		err = m.runBook(ctx, b, balancesCheck, idsCheck, refundsCheck)
@@ -200,26 +214,32 @@ func (m *Move) book(ctx context.Context, from source, b *Booked) error {
 // setAside takes the rows out that PostgreSQL has already, and lists those that need a decision.
 // The move's position may lie between the two entries of a refund. So if a refund comes first, its
 // id does not prove a repeat.
-func (m *Move) setAside(ctx context.Context, refusable []int64, b *Booked) error {
+func (in *incoming) setAside(ctx context.Context, b *Booked) error {
 	const sql = `WITH known AS (
 		SELECT i.entry, bool_or(c.account::text = i.account AND c.amount = i.amount) AS same,
 			bool_or(i.kind = 'reversal') AND i.entry = (SELECT min(entry) FROM ballast_move.incoming WHERE NOT automatic) AS split
 		FROM ballast_move.incoming i JOIN ballast_move.changes c ON c.id::text = i.id GROUP BY 1
+	), twice AS (
+		SELECT entry FROM (SELECT entry, min(entry) OVER (PARTITION BY id) AS first FROM ballast_move.incoming WHERE kind = 'payment') p
+		WHERE entry > first
 	), taken AS (
 		DELETE FROM ballast_move.incoming
-		WHERE entry IN (SELECT entry FROM known UNION ALL SELECT unnest($2::bigint[])) OR automatic AND $1 RETURNING *
+		WHERE entry IN (SELECT entry FROM known UNION ALL TABLE twice UNION ALL SELECT unnest($2::bigint[] || $3::bigint[]))
+			OR automatic AND $1 RETURNING *
 	), listed AS (
 		INSERT INTO ballast_move.unbooked SELECT taken.*, CASE
 			WHEN automatic THEN 'Ballast has booked this by itself, perhaps while PostgreSQL served'
 			WHEN split THEN 'PostgreSQL has this id. If this is the rest of a refund, book it under another id'
+			WHEN entry IN (TABLE twice) THEN 'an earlier payment has this id, so Ballast has probably credited it twice'
+			WHEN entry = ANY ($3) THEN 'this top-up has no reference. Book it under the id that its webhook has, unless the table has that id'
 			WHEN same IS NULL THEN 'PostgreSQL may have refused a repeat' ELSE 'PostgreSQL has this id with another account or amount' END
-		FROM taken LEFT JOIN known USING (entry) WHERE same IS NOT TRUE OR split
+		FROM taken LEFT JOIN known USING (entry) WHERE same IS NOT TRUE OR split OR entry IN (TABLE twice)
 	) SELECT count(*) FROM known WHERE same AND NOT split`
-	if err := m.exec(ctx, "ANALYZE ballast_move.incoming"); err != nil {
+	if err := in.exec(ctx, "ANALYZE ballast_move.incoming"); err != nil {
 		return err
 	}
 	var repeats int
-	err := m.conn.QueryRow(ctx, sql, m.serving == Postgres, refusable).Scan(&repeats)
+	err := in.conn.QueryRow(ctx, sql, in.serving == Postgres, in.refusable, in.unnamed).Scan(&repeats)
 	b.Repeats += repeats
 	return err
 }

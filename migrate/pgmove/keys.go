@@ -35,8 +35,7 @@ func (k *copier) noteKey(a *ballastv1.Account) {
 // readKeys returns the keys and the caps that the ledger lacks, or has with other numbers. It also
 // returns the caps that only the ledger has, of accounts that the view lists.
 func (k *copier) readKeys(ctx context.Context) (keys []key, uncapped []keyCap, _ error) {
-	var exists bool
-	if err := k.conn.QueryRow(ctx, "SELECT to_regclass('ballast_move.keys') IS NOT NULL").Scan(&exists); err != nil || !exists {
+	if exists, err := k.hasView(ctx, "keys"); err != nil || !exists {
 		return nil, nil, err
 	}
 	listed := map[keyCap]bool{}

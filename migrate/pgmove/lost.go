@@ -2,7 +2,6 @@ package pgmove
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/jackc/pgx/v5"
@@ -96,11 +95,7 @@ func (k *comparison) readLedger(ctx context.Context, c *client.Client) error {
 			k.balances[a.GetId()] = amount.Format(a.GetPosted(), a.GetScale())
 		}
 	}
-	_, err := k.readFeed(ctx, c, client.From(client.Position{}), k.take)
-	if expired, ok := errors.AsType[*client.StatusError](err); ok && expired.OldestSequence > 0 {
-		_, err = k.readFeed(ctx, c, client.From(client.Position{Sequence: expired.OldestSequence - 1}), k.take)
-	}
-	return err
+	return k.readHistory(ctx, c, k.take)
 }
 
 func (k *comparison) take(e *ballastv1.Entry) error {

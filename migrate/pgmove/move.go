@@ -3,8 +3,8 @@
 // which this package reads and writes the user's tables.
 //
 // Programs ask PostgreSQL which side serves. The answer, the fence and the bookings change in one
-// transaction, so a step that fails leaves PostgreSQL as it was, and no process has to watch over
-// it.
+// transaction, so no process has to watch over a step. One side stops before the other begins, so
+// a step that fails never leaves both serving.
 package pgmove
 
 import (
@@ -26,7 +26,7 @@ const guide = "docs/guides/postgres-move.md"
 // Side says who serves the balances. Programs read these texts.
 type Side string
 
-// The sides. Neither serves while a way back waits for Ballast's last entries.
+// The sides. Neither serves between the stop of one and the start of the other.
 const (
 	Postgres Side = "postgres"
 	Ballast  Side = "ballast"
@@ -131,6 +131,12 @@ func (m *Move) exec(ctx context.Context, sql string, args ...any) error {
 	return err
 }
 
+// hasView reports whether the user has made an optional view.
+func (m *Move) hasView(ctx context.Context, name string) (exists bool, _ error) {
+	err := m.conn.QueryRow(ctx, "SELECT to_regclass($1) IS NOT NULL", "ballast_move."+name).Scan(&exists)
+	return exists, err
+}
+
 // begin begins a transaction in which row-level security is an error, because a hidden wallet would
 // count as empty. Its commit survives a crash, whatever the role's settings. It takes no snapshot
 // yet.
@@ -201,6 +207,15 @@ func (m *Move) readFeed(
 		silence.Reset(m.timeout)
 	}
 	return reached, m.explainFeed(watching, watching.Err())
+}
+
+// readHistory passes on all of the ledger's entries that have not expired.
+func (m *Move) readHistory(ctx context.Context, c *client.Client, take func(*ballastv1.Entry) error) error {
+	_, err := m.readFeed(ctx, c, client.From(client.Position{}), take)
+	if expired, ok := errors.AsType[*client.StatusError](err); ok && expired.OldestSequence > 0 {
+		_, err = m.readFeed(ctx, c, client.From(client.Position{Sequence: expired.OldestSequence - 1}), take)
+	}
+	return err
 }
 
 func (m *Move) explainFeed(watching context.Context, err error) error {

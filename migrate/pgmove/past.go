@@ -95,10 +95,24 @@ func (k *copier) readChanges(ctx context.Context) (changes []change, _ error) {
 	return changes, err
 }
 
+// findTopUps notes the top-ups of earlier switches. The table has them under the processor's ids,
+// so they would otherwise come again as past payments, and could be taken back twice.
+func (k *copier) findTopUps(ctx context.Context) error {
+	if k.switchedAt.Unix() == 0 {
+		return nil
+	}
+	return k.readHistory(ctx, k.client, func(e *ballastv1.Entry) error {
+		if isTopUp(e) && e.GetReference() != "" {
+			k.topUps[opid.Canonical(idOf(e))] = e
+		}
+		return nil
+	})
+}
+
 func (k *copier) sendChanges(ctx context.Context, changes []change) error {
 	ops := make([]*ballastv1.Operation, len(changes))
 	for i, c := range changes {
-		if ops[i] = standby.UseUpID(k.ledger, c.id); c.paid > 0 {
+		if ops[i] = standby.UseUpID(k.ledger, c.id); c.paid > 0 && k.topUps[opid.Canonical(c.id)] == nil {
 			ops[i] = client.NewCredit(c.account, c.paid, client.ID(c.id), client.AsAlreadyBooked(), client.WithRetryRefused())
 		}
 		ops[i].IssuedAt = k.client.Now().UnixNano() // the time in a UUID may be too old
@@ -108,7 +122,10 @@ func (k *copier) sendChanges(ctx context.Context, changes []change) error {
 		return fmt.Errorf("cannot bring the ids of ballast_move.changes from %q to %q: %w", changes[0].id, changes[len(changes)-1].id, err)
 	}
 	for i, r := range results {
-		switch c := changes[i]; {
+		c := changes[i]
+		switch topUp := k.topUps[opid.Canonical(c.id)]; {
+		case topUp != nil && c.account != "":
+			k.compare(c, topUp)
 		case opinfo.Applied(r):
 		case r.GetCode() != ballastv1.ResultCode_RESULT_CODE_CONFLICT || r.GetSequence() == 0:
 			k.refuse("id %q: %s", c.id, opinfo.CodeInWords(r.GetCode()))
@@ -131,8 +148,14 @@ func (k *copier) compareWithEntry(ctx context.Context, c change, sequence uint64
 	case err != nil:
 		return err
 	}
+	k.compare(c, e)
+	return nil
+}
+
+func (k *copier) compare(c change, e *ballastv1.Entry) {
+	sequence := e.GetSequence()
 	kind, paid := opinfo.OfEntry(e.GetKind()), max(e.GetAmount(), e.GetAsked())
-	isPayment := e.GetCreditAccount() == c.account && kind.Payment && kind.Reversible
+	isPayment := e.GetCreditAccount() == c.account && kind.Payment && kind.Reversible && e.GetGrant() == nil
 	switch {
 	case e.GetCreditAccount() == c.account && paid == c.paid:
 	case isPayment && (paid < c.paid || !k.switching): // the switch deals with these
@@ -147,5 +170,4 @@ func (k *copier) compareWithEntry(ctx context.Context, c change, sequence uint64
 		k.warn("payment %q is entry %d of the ledger, which is no payment to that account. "+
 			"Book a refund or a dispute of that payment with ballast charge", c.id, sequence)
 	}
-	return nil
 }

@@ -73,15 +73,15 @@ func (k *copier) sendRefund(ctx context.Context, r refunded) error {
 
 // paymentsInSink selects what the ledger can still take back of each payment, in minor units. The
 // reversal of a chargeback names the payment too.
-const paymentsInSink = `SELECT operation_id, credit_account,
+const paymentsInSink = `SELECT CASE kind WHEN 'top_up_succeeded' THEN reference ELSE operation_id END, credit_account,
 		((greatest(e.amount, asked) - coalesce(undone.amount, 0)) * 10::numeric ^ $2::int)::bigint
 	FROM %[1]s.entries e LEFT JOIN (
 		SELECT coalesce((details#>>'{chargeback,payment_sequence}')::bigint, reversed_sequence) AS sequence,
 			sum(CASE WHEN kind = 'reversal' AND details->'chargeback' IS NOT NULL THEN -amount ELSE amount END) AS amount
 		FROM %[1]s.entries WHERE ledger = $1 AND kind IN ('reversal', 'chargeback') GROUP BY 1
 	) undone USING (sequence)
-	WHERE ledger = $1 AND kind IN ('past_payment', 'credit', 'top_up_succeeded') AND credit_account IS NOT NULL
-		AND details->>'write_off' IS NULL AND details->>'opening_balance' IS NULL ORDER BY sequence`
+	WHERE ledger = $1 AND (kind IN ('past_payment', 'credit') OR kind = 'top_up_succeeded' AND reference <> '')
+		AND credit_account IS NOT NULL AND details->>'write_off' IS NULL AND details->>'opening_balance' IS NULL ORDER BY sequence`
 
 // checkPayments compares the payments of earlier copies and switches with the last snapshot. The
 // sink must be up to date. It runs before the stop, because it reads all payments.

@@ -22,8 +22,9 @@ import (
 // switchedAt begins the reference of a switch's entry. The guide's Python reads it.
 const switchedAt = recordPrefix + "switched at "
 
-var errLacksSwitch = errors.New("nothing was changed, because Ballast serves, and this database lacks the switch. A restore, a failover " +
-	"or a failed commit can cause that. If your programs use this database, run ballast postgres move back, and then switch again")
+var errLacksSwitch = errors.New("nothing was changed, because Ballast serves, and this database lacks the switch. A restore or a " +
+	"failover can cause that. If your programs use this database, run ballast postgres move back, and then switch again. " +
+	"If a copy of this database has switched in a rehearsal, that command would book the rehearsal's changes too")
 
 func (m *Move) errUnsettledSwitch() error {
 	return fmt.Errorf("nothing was changed, because ledger %s has served after a switch that this database lacks. %s", m.ledger, settleFirst)

@@ -1,6 +1,7 @@
 package pgmove
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,6 +23,7 @@ const sinkEntries = `SELECT sequence, kind, log_time_ns, operation_id, reference
 	coalesce((details->>'excess')::bigint, 0), coalesce((details->>'overrun')::boolean, false), (details->>'opening_balance')::boolean,
 	(details->>'write_off')::boolean, coalesce(details->>'parent', ''), details->>'charged_hold', hold_id,
 	coalesce((details#>>'{chargeback,payment_sequence}')::bigint, reversed_sequence, 0),
+	coalesce(details#>>'{top_up,id}', ''), (details->>'pauses_top_ups')::boolean,
 	coalesce((SELECT in_parts FROM %[1]s.holds h WHERE e.kind = 'hold_captured' AND e.uncharged IS NULL
 		AND h.account = e.debit_account AND h.id = e.hold_id AND h.created_sequence < e.sequence
 		ORDER BY h.created_sequence DESC LIMIT 1), false)
@@ -68,10 +70,10 @@ func scanEntry(row pgx.CollectableRow) (*ballastv1.Entry, error) {
 	var kind string
 	var hold *string
 	var inParts bool
-	e := &ballastv1.Entry{}
+	e := &ballastv1.Entry{TopUp: &ballastv1.TopUpChange{}}
 	err := row.Scan(&e.Sequence, &kind, &e.LogTime, &e.OperationId, &e.Reference, &e.Caller, &e.DebitAccount, &e.CreditAccount, &e.Scale,
 		&e.Amount, &e.Uncharged, &e.Spenders, &e.Excess, &e.Overrun, &e.OpeningBalance, &e.WriteOff, &e.Parent, &e.ChargedHold, &hold,
-		&e.ReversedSequence, &inParts)
+		&e.ReversedSequence, &e.TopUp.Id, &e.PausesTopUps, &inParts)
 	e.Kind = ballastv1.EntryKind(ballastv1.EntryKind_value["ENTRY_KIND_"+strings.ToUpper(kind)])
 	if hold != nil {
 		e.Hold = &ballastv1.HoldChange{Id: *hold, InParts: inParts}
@@ -97,6 +99,7 @@ const leftInSink = `SELECT what, account, t.id, coalesce(t.amount::text, ''), no
 		CASE WHEN waiting > 0 THEN 'has not started, so it is not in the table' ELSE 'plain balance in the table' END
 		FROM %[1]s.grants WHERE remaining + held + coalesce(waiting, 0) > 0
 	UNION ALL SELECT 'freeze', id, '', NULL, 'not enforced by the table' FROM %[1]s.accounts WHERE (frozen OR suspended) AND NOT system
+	UNION ALL SELECT 'pause', account, '', NULL, 'charge no card, because a payment has gone back' FROM (` + pausedInSink + `) paused
 	UNION ALL SELECT 'overdraft', id, '', -floor, '' FROM %[1]s.accounts WHERE floor < 0 AND NOT system
 	UNION ALL SELECT 'allowance', account, name, amount, 'every ' || every FROM %[1]s.allowances WHERE NOT off
 	UNION ALL SELECT 'cap', account, period, amount, '' FROM %[1]s.calendar_caps
@@ -106,8 +109,25 @@ const leftInSink = `SELECT what, account, t.id, coalesce(t.amount::text, ''), no
 		FROM (SELECT DISTINCT ON (credit_account, details->'only_numbers') credit_account, details FROM %[1]s.entries
 			WHERE ledger = $1 AND kind IN ('velocity_set', 'code_caps_set') ORDER BY credit_account, details->'only_numbers', sequence DESC) newest,
 		jsonb_array_elements(details->'caps') cap, %[1]s.ledgers WHERE name = $1
-) t (what, account, id, amount, note) JOIN %[1]s.accounts a ON a.id = t.account WHERE a.ledger = $1 AND NOT a.closed
-ORDER BY what DESC, account, t.id`
+) t (what, account, id, amount, note) JOIN %[1]s.accounts a ON a.id = t.account WHERE a.ledger = $1 AND NOT a.closed`
+
+// notInKeys leaves out the caps that the view has with the same amount.
+const notInKeys = ` AND NOT EXISTS (SELECT FROM ballast_move.keys k
+	WHERE t.what = 'cap' AND t.note = '' AND k.account::text = t.account AND k.period::text = t.id AND k.cap::numeric = t.amount)`
+
+// leftQuery returns the query of the terms that the user's views lack.
+func (m *Move) leftQuery(ctx context.Context) (string, error) {
+	hasKeys, keysErr := m.hasView(ctx, "keys")
+	hasTopUps, topUpsErr := m.hasView(ctx, "topups")
+	query := m.inSink(leftInSink)
+	if hasKeys {
+		query += notInKeys
+	}
+	if hasTopUps { // book has taken the pauses
+		query += " AND what <> 'pause'"
+	}
+	return query + " ORDER BY what DESC, account, t.id", cmp.Or(keysErr, topUpsErr)
+}
 
 // list adds the rows that were not booked, and the ledger's terms if they are asked for.
 func (m *Move) list(ctx context.Context, b *Booked, terms bool) error {
@@ -120,7 +140,10 @@ func (m *Move) list(ctx context.Context, b *Booked, terms bool) error {
 	b.Ledger, b.Left = m.ledger, []Left{}
 	err := collect("SELECT 'unbooked ' || kind, account, id, amount::text, why FROM ballast_move.unbooked ORDER BY entry")
 	if b.Unbooked = len(b.Left); err == nil && terms {
-		err = collect(m.inSink(leftInSink), m.ledger)
+		var query string
+		if query, err = m.leftQuery(ctx); err == nil {
+			err = collect(query, m.ledger)
+		}
 	}
 	if err != nil {
 		return fmt.Errorf("the step itself has succeeded, but what the table has not taken cannot be listed: %w", err)

@@ -42,8 +42,11 @@ func (m *Move) Switch(ctx context.Context, c *client.Client, maxStop time.Durati
 		return s, err
 	}
 	k.switching = true
-	// The second copy is short, so few balances change before the stop.
-	steps := []func(context.Context) error{k.checkBook, k.copyWhileServing, k.awaitSink, k.checkPayments, r.check, k.copyWhileServing}
+	// The last copy is short, so few balances change before the stop.
+	steps := []func(context.Context) error{
+		m.checkFences, k.checkBook, k.copyWhileServing, k.awaitSink, k.checkPayments, k.findPolicies, k.copyWhileServing,
+		r.check, k.copyWhileServing,
+	}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {
 			return s, err
@@ -62,16 +65,28 @@ func (m *Move) Switch(ctx context.Context, c *client.Client, maxStop time.Durati
 	if m.switchedAt, err = m.nextTime(ctx, lastSwitch{}); err != nil {
 		return s, err
 	}
-	// The ledger opens first, because its refusals are final.
-	if _, err := m.record(ctx, c, k.standby, client.Thawed, switchedAt+m.switchedAt.Format(time.RFC3339Nano)); err != nil {
-		return s, fmt.Errorf("the ledger has not confirmed the switch. Run the command again, which says what to do: %w", err)
-	}
-	m.serving, m.leftAt = Ballast, nil
-	if err := m.commit(ctx); err != nil {
-		return s, fmt.Errorf("the ledger has left its standby, but PostgreSQL has not confirmed the switch. "+
-			"Run the command again, which says what to do: %w", err)
+	if err := k.handOver(ctx); err != nil {
+		return s, fmt.Errorf("the switch has failed, and writes may be stopped on both sides. Run ballast postgres move back, "+
+			"with --without-ballast if Ballast is down, and then switch again: %w", err)
 	}
 	return Switched{Copied: k.Copied, StoppedSeconds: time.Since(since).Seconds()}, r.confirm(ctx)
+}
+
+// handOver commits the fence before it opens the ledger. If a commit failed with the ledger open,
+// the table would take writes that the ledger lacks.
+func (k *copier) handOver(ctx context.Context) error {
+	k.serving, k.leftAt = Neither, nil
+	if err := k.commit(ctx); err != nil {
+		return err
+	}
+	if _, err := k.record(ctx, k.client, k.standby, client.Thawed, switchedAt+k.switchedAt.Format(time.RFC3339Nano)); err != nil {
+		return err
+	}
+	if err := k.begin(ctx, "READ COMMITTED"); err != nil {
+		return err
+	}
+	k.serving = Ballast
+	return k.commit(ctx)
 }
 
 func (k *copier) copyDuringStop(ctx context.Context, since time.Time, maxStop time.Duration) error {
@@ -98,9 +113,9 @@ func (k *copier) copyDuringStop(ctx context.Context, since time.Time, maxStop ti
 
 // trialSQL makes a payment with a partial refund and a partial dispute. The table may refuse that
 // for a closed wallet, so it prefers a wallet with money, and a repeat tries another wallet.
-const trialSQL = `INSERT INTO ballast_move.incoming (entry, id, account, amount, kind, reference, at, automatic, undoes)
+const trialSQL = `INSERT INTO ballast_move.incoming (entry, id, account, amount, kind, reference, at, automatic, undoes, pauses)
 	SELECT entry, CASE kind WHEN 'payment' THEN payment ELSE gen_random_uuid() END, account, amount, kind, '', now(), false,
-		CASE WHEN kind <> 'payment' THEN payment END
+		CASE WHEN kind <> 'payment' THEN payment END, kind = 'chargeback'
 	FROM (SELECT account::text, gen_random_uuid() AS payment FROM ballast_move.balances
 		ORDER BY balance::numeric > 0 DESC NULLS LAST, random() LIMIT 1) wallet,
 		(VALUES (1, 7, 'payment'), (2, -1, 'reversal'), (3, -2, 'chargeback')) trial (entry, amount, kind)`
@@ -110,10 +125,13 @@ const trialSQL = `INSERT INTO ballast_move.incoming (entry, id, account, amount,
 func (k *copier) checkBook(ctx context.Context) error {
 	err := k.begin(ctx, "READ COMMITTED")
 	if err == nil {
-		err = k.exec(ctx, trialSQL)
+		err = k.exec(ctx, fmt.Sprintf("SET LOCAL lock_timeout = %d; %s", k.timeout.Milliseconds(), trialSQL))
 	}
 	if err == nil {
 		err = k.runBook(ctx, &Booked{}, refundsCheck)
+	}
+	if postgres.Code(err) == lockNotAvailable {
+		return errStaysOpen("the tables of ballast_move.book")
 	}
 	if err != nil {
 		return fmt.Errorf("nothing was changed, because there would be no way back. A trial with a payment of 7, "+

@@ -52,9 +52,12 @@ func TestCopyAndSwitch(t *testing.T) {
 	}
 	s.run("ballast postgres move switch", 2, "auto-recharge")
 	s.run(switchCommand+" --max-stop 1ms", 1, "PostgreSQL still serves", "--max-stop")
-	open := pgtest.Session(t, s.as("app"), "BEGIN", "SELECT apply('pay-1', 3, 700, 'payment')")
-	s.run(switchCommand+" --timeout 3s", 1, "stays open")
-	_, err := open.Exec(t.Context(), "COMMIT")
+	open := pgtest.Session(t, s.as("app"), "BEGIN", "LOCK wallets IN ROW EXCLUSIVE MODE")
+	s.run(switchCommand+" --timeout 3s", 1, "wallets stays open")
+	_, err := open.Exec(t.Context(), "SELECT apply('pay-1', 3, 700, 'payment'); UPDATE wallets SET cents = cents")
+	testcheck.Must(t, err)
+	s.run(switchCommand+" --timeout 3s", 1, "book stays open") // the trial waits for its wallet
+	_, err = open.Exec(t.Context(), "COMMIT")
 	testcheck.Must(t, err)
 
 	old := pgtest.Session(t, s.as("app"), "BEGIN ISOLATION LEVEL REPEATABLE READ", "SELECT * FROM ballast_move.state")
@@ -109,7 +112,7 @@ func TestGoingBackAndSettling(t *testing.T) {
 	s.run(copyCommand, 1, "not on standby", "move settle")
 	s.run(settleCommand, 5, "Booked 1 change", "had 1 more already", "unbooked payment 2 clash 5.00")
 	s.run(copyCommand, 1, "top-ups are open")
-	s.run(`ballast topup settle $(ballast topup list -o csv | sed -n 2p | cut -d, -f1) succeeded --id topped-up`, 0)
+	s.run(`ballast topup settle $(ballast topup list -o csv | sed -n 2p | cut -d, -f1) succeeded --reference pi-1`, 0)
 	s.run(copyCommand, 1, "ballast_move.unbooked has 1 row")
 	s.do("DELETE FROM ballast_move.unbooked")
 	s.run(copyCommand, 1, "has moved money", "move settle")
@@ -117,6 +120,7 @@ func TestGoingBackAndSettling(t *testing.T) {
 	s.wantSQL("SELECT string_agg(cents::text, ' ' ORDER BY id) FROM wallets", "3750 3531 100 3500 8000 0")
 
 	s.startSink()
+	s.run("ballast topup policy 5 --off", 0)
 	s.step(switchCommand, "Ballast serves", `payment "clash"`)
 	s.run("ballast charge 3 30.00 --hold running", 1, "another system")
 	s.run("ballast balance 3", 0, "1.00")

@@ -80,14 +80,18 @@ func TestADeletedPaymentStopsTheSwitch(t *testing.T) {
 	}
 	s.do("INSERT INTO changes VALUES ('old-1', 1, 5000, 'payment', now(), 5000)")
 
-	// This transaction commits only when the switch has come as far as the stop.
-	late := pgtest.Session(t, s.as("owner"), "BEGIN", "UPDATE wallets SET cents = cents - 5000 WHERE id = 2",
-		"DELETE FROM changes WHERE id = 'old-2'")
+	s.switchDuring("UPDATE wallets SET cents = cents - 5000 WHERE id = 2; DELETE FROM changes WHERE id = 'old-2'", 1, "old-2")
+}
+
+// switchDuring commits a transaction only when a switch has come as far as the stop.
+func (s *shop) switchDuring(statements string, code int, says string) {
+	t := s.t
+	late := pgtest.Session(t, s.as("owner"), "BEGIN", statements)
 	switching := fixture.Start(t, childproc.Spec{Path: "/bin/sh", Args: []string{"-c", "exec " + switchCommand + " --timeout 1m"}, Env: s.env})
 	pgtest.Await(t, s.as("owner"), pgtest.Blocked)
 	_, err := late.Exec(t.Context(), "COMMIT")
 	testcheck.Must(t, err)
-	switching.WantExit(1, "old-2")
+	switching.WantExit(code, says)
 }
 
 func TestAPaymentWhoseAmountFallsIsNotTakenInFull(t *testing.T) {

@@ -245,17 +245,39 @@ func TestAWayBackOverrulesASwitchFromAFasterClock(t *testing.T) {
 	s.step(settleCommand)
 }
 
-func TestASwitchThatPostgresCannotCommitLosesNothing(t *testing.T) {
+func TestASwitchThatPostgresCannotCommitLetsOnlyOneSideServe(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, 1, oneMember)
+	s.prepare()
+	const fail, mend = "ALTER TABLE ballast_move.state ADD CONSTRAINT fails CHECK ", "ALTER TABLE ballast_move.state DROP CONSTRAINT fails"
+	s.do(fail + "(serving = 'postgres')")
+	s.run(switchCommand, 1)
+	s.run("ballast charge 1 2.00 --hold too-early", 1, "standby")
+	s.do(mend, "SELECT apply('served', 1, 900, 'payment')", fail+"(serving <> 'ballast')")
+
+	s.run(switchCommand, 1, "writes may be stopped", "move back")
+	s.wantFenced("SELECT apply('too-late', 1, 100, 'payment')")
+	s.do(mend)
+	s.run("ballast charge 1 2.00 --hold without-follow", 0)
+	s.run(switchCommand, 1, "move back")
+	s.step(backCommand, "Booked 1 change")
+	s.wantSQL(balancesSQL, "3700")
+	s.step(switchCommand, "Ballast serves")
+}
+
+func TestAnInterruptedListOfLossesLosesNothing(t *testing.T) {
 	t.Parallel()
 	s := newShop(t, 2, oneMember)
 	s.prepare()
-	s.do("ALTER TABLE ballast_move.state ADD CONSTRAINT fails CHECK (serving <> 'ballast')")
-	s.run(switchCommand, 1, "has not confirmed")
-	s.do("ALTER TABLE ballast_move.state DROP CONSTRAINT fails", "SELECT apply('before-hearing', 1, 900, 'payment')")
+	s.step(copyCommand)
+	restore := s.backUp()
+	s.step(switchCommand, "Ballast serves")
+	restore()
+	s.startSink()
+	s.do("SELECT apply('before-hearing', 1, 900, 'payment')")
 	s.run("ballast charge 1 2.00 --hold after-hearing", 0)
-	s.run(switchCommand, 1, "move back")
 
-	// The list of losses fails too, after the table has begun to serve.
+	// The list of losses fails after the table has begun to serve.
 	s.do("ALTER VIEW ballast_move.changes RENAME recent TO other")
 	s.run(backCommand, 1, "PostgreSQL serves, but", "move settle")
 	s.do("ALTER VIEW ballast_move.changes RENAME other TO recent", "SELECT apply('meanwhile', 2, -100, 'charge')")

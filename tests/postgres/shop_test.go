@@ -11,6 +11,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/childproc"
+	"github.com/ballastdb/ballast/internal/postgres"
 	"github.com/ballastdb/ballast/internal/testing/pgtest"
 	"github.com/ballastdb/ballast/internal/testing/testbuild"
 	"github.com/ballastdb/ballast/internal/testing/testcheck"
@@ -31,6 +32,8 @@ const (
 	moveSQL
 	keysSQL
 	bookKeysSQL
+	topUpsSQL
+	bookTopUpsSQL
 	finishSQL
 	decideSQL
 )
@@ -117,6 +120,16 @@ func (s *shop) wantSQL(query, want string) {
 	testcheck.Must(s.t, conn.QueryRow(s.t.Context(), "SELECT coalesce(("+query+")::text, 'null')").Scan(&got))
 	if got != want {
 		s.t.Errorf("%s\ngives %s, want %s", query, got, want)
+	}
+}
+
+// wantFenced checks that the fence stops a statement.
+func (s *shop) wantFenced(statement string) {
+	s.t.Helper()
+	conn := pgtest.Session(s.t, s.as("owner"))
+	defer conn.Close(s.t.Context())
+	if _, err := conn.Exec(s.t.Context(), statement); postgres.Code(err) != "BA001" {
+		s.t.Errorf("%s\ngets %v, want the fence", statement, err)
 	}
 }
 

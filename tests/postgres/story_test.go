@@ -27,6 +27,18 @@ type program struct {
 
 // startProgram starts a program whose calls have ids that begin with its name.
 func (s *shop) startProgram(name string) *program {
+	rest, err := os.ReadFile("testdata/shop.py.txt")
+	testcheck.Must(s.t, err)
+	return s.startPython(name, string(rest))
+}
+
+// python runs some lines after those of the guide.
+func (s *shop) python(lines string) {
+	s.t.Helper()
+	s.startPython("", "import sys\ndb = psycopg.connect(sys.argv[1], autocommit=True)\n"+lines).WantExit(0)
+}
+
+func (s *shop) startPython(name, rest string) *program {
 	t := s.t
 	python, err := exec.LookPath(cmp.Or(os.Getenv("PYTHON"), "python3"))
 	testcheck.Must(t, err)
@@ -37,8 +49,6 @@ func (s *shop) startProgram(name string) *program {
 	if probe.Env = env; probe.Run() != nil {
 		t.Skip("psycopg, or what the library needs, is not installed for PYTHON")
 	}
-	rest, err := os.ReadFile("testdata/shop.py.txt")
-	testcheck.Must(t, err)
 	var urls []string
 	for _, m := range s.cluster.Members {
 		urls = append(urls, "https://"+m.HTTPAddress)
@@ -48,7 +58,7 @@ func (s *shop) startProgram(name string) *program {
 	}
 	env = append(env, "BALLAST_URL="+strings.Join(urls, ","), "BALLAST_TOKEN="+s.token, "BALLAST_CA="+s.cluster.Member(1).TLS.CA)
 	p := &program{t: t, dir: t.TempDir()}
-	source := shadowtest.Blocks(t, guide, "python")[0] + string(rest)
+	source := shadowtest.Blocks(t, guide, "python")[0] + rest
 	p.Process = fixture.Start(t, childproc.Spec{Path: python, Args: []string{"-c", source, s.as("app"), name}, Env: env, Dir: p.dir}, s.token)
 	return p
 }
@@ -100,10 +110,12 @@ func TestAMoveUnderLoad(t *testing.T) {
 	p.more()
 	s.do("DROP SCHEMA ballast_shadow CASCADE")
 
-	s.step(copyCommand, "202 balances")
+	s.addAutoRecharge("(1), (2)")
+	s.step(copyCommand, "balances with a total")
 	p.more()
 	s.step(switchCommand, "Ballast serves")
 	p.more()
+	s.topUp(1, "pi-1")
 	s.sink.Kill() // so that its tables lack acknowledged calls
 	p.more()
 	for _, m := range s.cluster.Members {
@@ -122,6 +134,7 @@ func TestAMoveUnderLoad(t *testing.T) {
 	p.more()
 	s.step(settleCommand, "on standby")
 	s.run(settleCommand, 0, "Booked 0 changes")
+	s.do("SELECT apply('pi-1', 1, 5000, 'payment')") // the top-up's webhook
 	p.more()
 	s.step(switchCommand, "Ballast serves")
 	p.more()
@@ -130,35 +143,38 @@ func TestAMoveUnderLoad(t *testing.T) {
 	if err != nil || !redelivery.GetReplayed() {
 		t.Errorf("a redelivery is answered %v, %v", redelivery, err)
 	}
-	s.run("ballast topup policy 2 --below 10.00 --charge 50.00", 0)
 	s.run("ballast chargeback old-2 --id dispute-2", 0, "-20.00", "paused")
+	s.python(`client.chargeback(sequence=entry_of("pi-1"), amount="20.00", id="dispute-1")`)
 
-	calls := append(p.end(), "dispute-2 2 -5000")
+	calls := append(p.end(), "dispute-2 2 -5000", "job-1 1 -2500", "pi-1 1 5000", "dispute-1 1 -2000")
 	t.Logf("%d calls were acknowledged", len(calls))
 	s.wantOnce(wallets, calls)
 }
 
 // wantOnce checks the ledger by its balances. It then goes back, and checks the table by its ids.
 func (s *shop) wantOnce(wallets int, calls []string) {
-	moved := map[string]int64{}
+	want := map[string]int64{}
 	var rows []string
+	for n := range wallets {
+		want[fmt.Sprint(n+1)] = 3000
+	}
 	for _, line := range calls {
 		var id, wallet string
 		var cents int64
 		_, err := fmt.Sscan(line, &id, &wallet, &cents)
 		testcheck.Must(s.t, err)
-		moved[wallet] += cents
+		want[wallet] += cents
 		rows = append(rows, fmt.Sprintf("('%s', %s, %d)", id, wallet, cents))
 	}
 	seen := 0
 	for a, err := range s.client.ListAccounts(s.t.Context(), client.Filter{Ledger: "usd"}) {
 		testcheck.Must(s.t, err)
-		if seen++; a.GetPosted() != 3000+moved[a.GetId()] {
-			s.t.Errorf("wallet %s has %d, want %d", a.GetId(), a.GetPosted(), 3000+moved[a.GetId()])
+		if seen++; a.GetPosted() != want[a.GetId()] {
+			s.t.Errorf("wallet %s has %d, want %d", a.GetId(), a.GetPosted(), want[a.GetId()])
 		}
 	}
-	if seen != wallets {
-		s.t.Errorf("the ledger has %d wallets, want %d", seen, wallets)
+	if seen != len(want) {
+		s.t.Errorf("the ledger has %d wallets, want %d", seen, len(want))
 	}
 	s.step(backCommand, "PostgreSQL serves")
 	s.wantEqual()

@@ -58,6 +58,37 @@ func TestAWayBackListsFreezesAndOverdrafts(t *testing.T) {
 	s.step(backCommand, "freeze 1", "overdraft 2 - 20.00")
 }
 
+func TestAWayBackListsOnlyTheCapsThatTheViewLacks(t *testing.T) {
+	t.Parallel()
+	s := newShopWithKey(t)
+	s.run("set -e; ballast account cap 2 7.00/month --id cap", 0)
+	s.awaitSink("cap")
+	if out := s.run(backCommand+" --dry-run", 0, "cap 2 month 7.00"); strings.Contains(out, "key-1") {
+		t.Errorf("the view has this cap:\n%s", out)
+	}
+	s.run("ballast account cap key-1 25.00/month --id raised", 0)
+	s.awaitSink("raised")
+	s.step(backCommand, "cap key-1 month 25.00")
+}
+
+func TestNoSignUpPassesTheFence(t *testing.T) {
+	t.Parallel()
+	s := newShopWithKey(t)
+	s.wantFenced("INSERT INTO api_keys VALUES (2, 1, NULL, NULL)")
+	s.step(backCommand)
+	const fence = `CREATE OR REPLACE TRIGGER ballast_fence BEFORE %s ON wallets EXECUTE FUNCTION ballast_move.fence();
+		ALTER TABLE wallets DISABLE TRIGGER ballast_fence`
+	s.do(fmt.Sprintf(fence, "UPDATE OF cents"))
+	s.run(switchCommand, 1, "wallets", "BEFORE INSERT OR")
+	s.do(fmt.Sprintf(fence, "INSERT OR UPDATE OF cents"))
+	s.step(switchCommand, "Ballast serves")
+	s.wantFenced("INSERT INTO wallets VALUES (4, 0)")
+	s.python(`in_both(db, lambda: db.execute("INSERT INTO wallets VALUES (4, 0)"), lambda: client.create_account("4", ledger="usd"))
+credit_in_ballast(client, "4", 500, "pi-4", None)`)
+	s.step(backCommand, "Booked 1 change")
+	s.wantSQL(balancesSQL, "3000 3000 3000 500")
+}
+
 func TestTokensForOneLedgerAreExplained(t *testing.T) {
 	t.Parallel()
 	s := newShop(t, 1, oneMember)
