@@ -24,7 +24,7 @@ the past payments, the recent ids and the keys. PostgreSQL goes on serving. You 
 
 docs/guides/postgres-move.md has the SQL, and all steps.`
 
-	postgresSwitchHelp = `Copy, make the table's writers wait, copy the rest, raise the fence, and let Ballast serve. If any of that fails,
+	postgresSwitchHelp = `Copy, make the table's writers wait, copy the rest, raise the fence, and let Ballast serve. If the copy fails,
 PostgreSQL goes on serving. The way back needs ballast sink postgres, so that sink must be running on the same database.`
 
 	postgresBackHelp = `Book Ballast's changes in the table, put the ledger on standby, lift the fence, and let PostgreSQL serve.

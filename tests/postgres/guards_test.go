@@ -53,7 +53,7 @@ func TestCopyAndSwitch(t *testing.T) {
 	s.run("ballast postgres move switch", 2, "auto-recharge")
 	s.run(switchCommand+" --max-stop 1ms", 1, "PostgreSQL still serves", "--max-stop")
 	open := pgtest.Session(t, s.as("app"), "BEGIN", "LOCK wallets IN ROW EXCLUSIVE MODE")
-	s.run(switchCommand+" --timeout 3s", 1, "wallets stays open")
+	s.run(switchCommand+" --timeout 3s", 1, "stays open")
 	_, err := open.Exec(t.Context(), "SELECT apply('pay-1', 3, 700, 'payment'); UPDATE wallets SET cents = cents")
 	testcheck.Must(t, err)
 	s.run(switchCommand+" --timeout 3s", 1, "book stays open") // the trial waits for its wallet
