@@ -107,7 +107,7 @@ func (f *Former) raiseAdvice() string {
 	if f.ByHand || f.plan.InPlace {
 		commands = "ballast cluster raise-version && ballast cluster form " + f.Dir
 	}
-	return fmt.Sprintf("warning: no worker runs, and nothing is archived, because the workers' certificates need cluster version %d. "+
+	return fmt.Sprintf("warning: top-ups and sinks do not run, because their certificates need cluster version %d. "+
 		"Finish any restore first. Then read the notes on upgrading, and run: %s", feature.WorkerRole, commands)
 }
 

@@ -200,10 +200,10 @@ func (g *Guard) check(ctx context.Context, info *tap.Info) (_ context.Context, e
 	return ctx, err
 }
 
-// admitRole refuses a worker before its role is in use. The worker may still find the members, so
-// that it gets this refusal and does not take the cluster for unreachable.
+// admitRole lets a worker do only what an archiver may do, until its role is in use. A restore of
+// old data lowers the cluster version, and the archive must not wait for the raise.
 func (g *Guard) admitRole(method string, role tlsauth.Role) error {
-	if role != tlsauth.Worker || g.AdmitWorker == nil || g.table[method].Public || method == ballastv1.OperatorService_Status_FullMethodName {
+	if role != tlsauth.Worker || g.AdmitWorker == nil || g.table[method].Allows(tlsauth.Archiver) {
 		return nil
 	}
 	return g.AdmitWorker()
