@@ -91,8 +91,8 @@ func (d *database) migrate(ctx context.Context, tx pgx.Tx, c *Config, from int) 
 		c.Logger.Info("migrating the tables", "schema", d.schema, "from_version", from, "to_version", from+len(passes))
 	}
 	for _, p := range passes {
-		_, err := tx.Exec(ctx, d.in("UPDATE %s.position SET schema_version = $1, "+p.column+" = CASE WHEN $2 AND sequence > 0 THEN 0 END"),
-			p.version, int(version) >= p.since)
+		begin := "CASE WHEN $2 AND coalesce(" + p.column + ", 0) < sequence THEN coalesce(" + p.column + ", 0) END"
+		_, err := tx.Exec(ctx, d.in("UPDATE %s.position SET schema_version = $1, "+p.column+" = "+begin), p.version, int(version) >= p.since)
 		if err != nil {
 			return err
 		}
@@ -127,7 +127,7 @@ func (s *sink) completePasses(ctx context.Context, d *database) error {
 	if err := s.rereadKept(ctx, d, chargePass, "uncharged"); err != nil {
 		return err
 	}
-	if err := s.rereadKept(ctx, d, suspensionPass, "suspended"); err != nil {
+	if err := s.rereadKept(ctx, d, suspensionPass, "suspended"); err != nil || d.awaitsRaise {
 		return err
 	}
 	return s.rereadKept(ctx, d, detailPass, "details")

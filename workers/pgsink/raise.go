@@ -10,7 +10,9 @@ import (
 // Until the cluster version is raised, an operator can go back to the previous release, whose sink
 // refuses newer tables. So a migration adds the column of the newest version, but the tables keep
 // the number before it. A session that has written them since before the raise has left nothing
-// out, and sets the new number without a pass. After any other session, the pass follows.
+// out, and sets the new number without a pass. After any other session, the pass follows. An
+// upgrade restarts the sink right after the raise, so sessions note in the new column up to which
+// entry the cluster was not raised, and the pass begins there.
 
 // How often a session asks whether the cluster version was raised, and how long it waits.
 const (
@@ -36,7 +38,8 @@ func (d *database) hasColumn(ctx context.Context, tx pgx.Tx, p pass) (has bool, 
 	return has, err
 }
 
-// noticeRaise gives the tables the newest version, once the cluster version is in force.
+// noticeRaise gives the tables the newest version, once the cluster version is in force. Until
+// then, it notes that no entry so far needs the pass.
 func (d *database) noticeRaise(ctx context.Context, c *Config) error {
 	if !d.awaitsRaise || time.Since(d.askedForRaise) < raiseInterval {
 		return nil
@@ -45,12 +48,17 @@ func (d *database) noticeRaise(ctx context.Context, c *Config) error {
 	defer cancel()
 	version, _ := c.ClusterVersion(asking) // 0 after an error, and the next call asks again
 	d.askedForRaise = time.Now()
-	if int(version) < detailPass.since {
+	if version == 0 {
 		return nil
 	}
 	ctx, cancel = context.WithTimeout(ctx, c.Timeout)
 	defer cancel()
-	tag, err := d.conn.Exec(ctx, d.in("UPDATE %s.position SET schema_version = $1 WHERE sequence = $2"),
+	if int(version) < detailPass.since {
+		const note = "UPDATE %s.position SET details_after = $1 WHERE sequence = $1 AND details_after IS DISTINCT FROM $1"
+		_, err := d.conn.Exec(ctx, d.in(note), pgx.QueryExecModeExec, bigint(d.at.Sequence))
+		return err
+	}
+	tag, err := d.conn.Exec(ctx, d.in("UPDATE %s.position SET schema_version = $1, details_after = NULL WHERE sequence = $2"),
 		pgx.QueryExecModeExec, SchemaVersion, bigint(d.at.Sequence))
 	if err == nil && tag.RowsAffected() != 1 {
 		return errMoved

@@ -12,12 +12,14 @@ import (
 func TestThePreviousReleaseCanWriteTheTablesUntilTheRaise(t *testing.T) {
 	connect := pgtest.Start(t).Database(t, "books")
 	for schema, want := range map[string]struct {
-		// versions are the cluster's answers in the last run. The last one repeats.
-		versions []uint32
-		rereads  bool
+		// before and last are the cluster's answers in the earlier runs and in the last run. The
+		// last answer of a run repeats, and 0 is a failure.
+		before, last []uint32
+		rereads      bool
 	}{
-		"raised_while_it_runs": {[]uint32{13, 14}, false},
-		"raised_between_runs":  {[]uint32{14}, true},
+		"raised_while_it_runs": {[]uint32{13}, []uint32{13, 14}, false},
+		"raised_between_runs":  {[]uint32{13}, []uint32{14}, false},
+		"raised_unseen":        {[]uint32{13, 0}, []uint32{14}, true},
 	} {
 		c, b := configOf(connect, schema), newBook(1).grow(50)
 		if err := errors.Join(Create(t.Context(), &c), Run(t.Context(), b, c)); err != nil {
@@ -37,9 +39,10 @@ func TestThePreviousReleaseCanWriteTheTablesUntilTheRaise(t *testing.T) {
 			}
 			return slices.Contains(feed.starts, 0)
 		}
-		run("8", 13)
-		run("8", 13)
-		if rereads := run("9", want.versions...); rereads != want.rereads {
+		for range 2 {
+			run("8", want.before...)
+		}
+		if rereads := run("9", want.last...); rereads != want.rereads {
 			t.Errorf("%s: the history was read again: %v", schema, rereads)
 		}
 		b.check(t, connect, schema)
