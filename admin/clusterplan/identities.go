@@ -94,6 +94,25 @@ func (w *writer) retire(ids []string) error {
 	return err
 }
 
+// sharesWithdrawal reports whether an identity is a section's, and members.toml withdraws it.
+func (w *writer) sharesWithdrawal(path string) bool {
+	listed := parseIdentities(w.shared.values[WithdrawnKey])
+	return IsOfSection(path) && slices.ContainsFunc(listed, func(id tlsauth.Identity) bool { return id.Path() == path })
+}
+
+// checkRetired refuses the withdrawal of a section's name that the plan has withdrawn itself. The
+// operator means a worker's present certificate, which would stay valid.
+func (w *writer) checkRetired() error {
+	i := slices.IndexFunc(w.Retired, w.sharesWithdrawal)
+	if i < 0 {
+		return nil
+	}
+	valid := slices.DeleteFunc(slices.Concat(slices.Collect(maps.Values(w.Issued))...), w.isWithdrawn)
+	return fmt.Errorf("%s withdraws %s, which the plan has withdrawn already, so remove that name. "+
+		"To shut out the present workers, name their certificates instead: %s",
+		w.path(sharedFile), w.Retired[i], strings.Join(slices.Compact(slices.Sorted(slices.Values(valid))), ", "))
+}
+
 // findValid lists the certificates that should be withdrawn, and are not.
 func (w *writer) findValid() {
 	w.Exposed = map[string][]string{}

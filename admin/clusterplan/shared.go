@@ -170,6 +170,9 @@ func (w *writer) gatherShared(next []string) (err error) {
 	if w.shared, err = w.readConfiguration(sharedFile, sharedConfiguration); err != nil {
 		return err
 	}
+	if err := w.checkRetired(); err != nil {
+		return err
+	}
 	lost := !exists(w.path(sharedFile))
 	for key, value := range w.shared.values {
 		if slices.Contains(keyinfo.Own, key) {
@@ -209,6 +212,7 @@ func (w *writer) gatherShared(next []string) (err error) {
 			}
 		}
 	}
+	w.Retired = slices.DeleteFunc(w.Retired, w.sharesWithdrawal) // it has come from a member's file
 	if len(staying) > 1 { // the file of a dead host may have missed an edit
 		all = staying
 	}
