@@ -95,6 +95,7 @@ func (w *writer) renew(trusted, certificate, key string) error {
 	}
 	old := chain[0]
 	due := slices.ContainsFunc(authorities, func(a *x509.Certificate) bool { return pki.Due(old, a, w.now) })
+	due = due || w.now.Before(old.NotBefore) && w.hasAuthority() // a clock that was ahead has dated it
 	gains := slices.ContainsFunc(authorities, func(a *x509.Certificate) bool {
 		return min(a.NotAfter.Sub(old.NotAfter), w.now.Add(w.life()).Sub(old.NotAfter)) > day
 	})
