@@ -26,6 +26,9 @@ func (r *Run) planRestoreInPlace(ctx context.Context, what restoration) error {
 				"Stop the members, and move each member's folder named data away", data)
 		}
 	}
+	if s := r.newest(ctx); s != nil {
+		return fmt.Errorf("%s still runs with its old data. Stop the members, and start them blank: %s", s.GetName(), r.inPlaceAdvice())
+	}
 	err := r.await(ctx, func() error {
 		for _, a := range r.cluster.StatusOfAll(ctx) {
 			if a.Status == nil {
