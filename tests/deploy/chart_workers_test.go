@@ -105,6 +105,8 @@ func TestAWorkerRunsApartIfItsValuesNeedAPodOfTheirOwn(t *testing.T) {
 		mount + "sinks.mail.volumes[0].nfs.path=/":        "1 apart",
 		mount + "sinks.mail.volumes[0].configMap.name=ca": "shared",
 		mount + taken: "2 apart",
+		"sinks.mail.args={--cert=/etc/ballast/client/tls.crt}":                                  "2 apart",
+		"sinks.mail.volumeMounts[0].name=v,sinks.mail.volumeMounts[0].mountPath=/etc/ssl/certs": "2 apart",
 	} {
 		_, objects := render(t, slices.Concat(everything, []string{value}))
 		if got, _, _ := strings.Cut(runningWorkers(t, objects)["sink-mail"], ":"); got != want {
@@ -195,5 +197,15 @@ func TestWorkersKeepTheirCertificatesUntilTheRaise(t *testing.T) {
 				t.Error("the workers' pods are replaced at the wrong pace")
 			}
 		})
+	}
+}
+
+func TestAnOwnProgramGetsNoNameThatTheMoveHasWithdrawn(t *testing.T) {
+	const record = `global={"ConfigMap": {"ballast-handover": {"data": {"ready": "true", "withdrawn": "writer/ballast-worker-cards"}}}}`
+	out, err := tool(t, fromHelm, "helm", "template", "ballast", chartWithLookups(t), "--is-upgrade", "--set-json="+record,
+		"--set=workers.cards.image=example.com/cards")
+	must(t, err)
+	if got := issuedClients(string(out)); got != "operator=operator worker-cards-2=writer" {
+		t.Errorf("the clients' certificates are %s", got)
 	}
 }

@@ -4,7 +4,8 @@ the chart's own is followed by NAME-2, NAME-3 and so on. A caller in `clients` g
 reason for the withdrawal.
 */}}
 {{- define "ballast.generations" -}}
-{{- $release := include "ballast.name" . }}{{ $withdrawn := .Values.withdrawnCertificates | default list -}}
+{{- $release := include "ballast.name" . -}}
+{{- $withdrawn := concat (.Values.withdrawnCertificates | default list) (include "ballast.handover" . | fromJson).withdrawn -}}
 {{- $clients := include "ballast.clients" . | fromJson }}{{ $all := dict -}}
 {{- range $client, $role := $clients -}}
 {{- $first := printf "%s-%s" $release $client }}{{ $names := list $first -}}

@@ -45,6 +45,8 @@ stopped, or if its values can hold only for a pod of its own.
 {{- $apart := or (ne (int $spec.replicas) 2) $spec.resources (get ($.Values.otherPods | default dict) $component) -}}
 {{- /* Kubernetes expands $(NAME) only in a pod's own fields. */ -}}
 {{- $apart = or $apart (regexMatch `\$\(|--status-address` (pick $spec "command" "args" "env" | toJson)) -}}
+{{- /* In a shared pod, the first path can have another worker's certificate, and the second has every worker's authorities. */ -}}
+{{- $apart = or $apart (regexMatch `/etc/ballast/client/|"mountPath":"/etc/ssl` (toJson $spec)) -}}
 {{- range $spec.env -}}
 {{- $apart = or $apart (not (regexMatch "^(AWS_|PG|SSL_CERT_|BALLAST_(WEBHOOK|PROCESSOR)_)|(?i:^(https?|no)_proxy$)" .name)) -}}
 {{- end -}}
