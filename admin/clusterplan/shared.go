@@ -212,7 +212,8 @@ func (w *writer) gatherShared(next []string) (err error) {
 			}
 		}
 	}
-	w.Retired = slices.DeleteFunc(w.Retired, w.sharesWithdrawal) // it has come from a member's file
+	// checkRetired must not refuse a name that has come from a member's file.
+	w.Retired = slices.DeleteFunc(w.Retired, w.sharesWithdrawal)
 	if len(staying) > 1 { // the file of a dead host may have missed an edit
 		all = staying
 	}
