@@ -320,6 +320,11 @@ func (w *Worker) settle(ctx context.Context, t *ballastv1.TopUpRecord, outcome O
 		logger.Warn("a top-up is not settled", "outcome", s.Outcome, "reference", outcome.Reference, "error", err)
 		return
 	}
+	if t.GetLookupOnly() && outcome.noCharge() { // the card has refused nothing
+		w.record(func(s *Stats) { s.addSettlement(Unknown) })
+		logger.Info("the processor has no charge for the top-up", "amount", t.GetAmount())
+		return
+	}
 	w.record(func(s *Stats) { s.addSettlement(outcome.Status) })
 	if outcome.Status == Unknown {
 		logger.Info("top-up stays open", "outcome", s.Outcome, "amount", t.GetAmount(), "reference", outcome.Reference)

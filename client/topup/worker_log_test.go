@@ -62,3 +62,33 @@ func TestADeclineIsLoggedWithItsReason(t *testing.T) {
 		}
 	})
 }
+
+// lookingOnly is a store whose leases come long after the keys' lifetime.
+type lookingOnly struct{ *fakeStore }
+
+func (s lookingOnly) LeaseTopUps(ctx context.Context, worker string, limit uint32, lease time.Duration) ([]*ballastv1.TopUpRecord, error) {
+	leased, err := s.fakeStore.LeaseTopUps(ctx, worker, limit, lease)
+	for _, t := range leased {
+		t.LookupOnly, t.ChargeBy = true, t.GetLeasedAt()-int64(time.Hour)
+	}
+	return leased, err
+}
+
+func TestAnUntriedCardIsNeitherLoggedNorCountedAsDeclined(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log strings.Builder
+		worker, err := topup.New(topup.Config{
+			Store: lookingOnly{reliableStore()}, Processor: topup.NewSimulated(topup.SimulatedConfig{}),
+			Logger: hclog.New(&hclog.LoggerOptions{Output: &log}),
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+		defer cancel()
+		worker.Run(ctx)
+		if text := log.String(); !strings.Contains(text, "has no charge") || strings.Contains(text, "DECLINED") || worker.Stats().Declined > 0 {
+			t.Errorf("the worker has %+v, and its log has:\n%.500s", worker.Stats(), text)
+		}
+	})
+}
