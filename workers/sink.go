@@ -141,7 +141,7 @@ func (s *sink) acquire(ctx context.Context) (*Turn, error) {
 			}
 			seen, since = proto.CloneOf(record), time.Now()
 		}
-		if holder == "" || holder == s.holder || time.Since(since) >= time.Duration(record.GetLease()) {
+		if time.Since(since) >= s.patience(record) {
 			record.Holder, record.Lease = s.holder, int64(s.Lease)
 			asked := time.Now()
 			saved, err := s.Cluster.SaveSink(ctx, &ballastv1.SaveSinkRequest{Sink: record})
@@ -152,7 +152,7 @@ func (s *sink) acquire(ctx context.Context) (*Turn, error) {
 				s.Logger.Info("sending events", "sink", s.Name, "after_entry", record.GetPosition())
 				s.Status.Standby = false
 				s.Created = s.Created || record.GetRevision() == 0
-				s.Vacant = holder == ""
+				s.Vacant = workerkind.HolderName(holder) == ""
 				s.noteRecord(saved.GetSink(), saved.GetNewestSequence())
 				return newTurn(s, saved.GetSink(), asked), nil
 			}
@@ -162,8 +162,7 @@ func (s *sink) acquire(ctx context.Context) (*Turn, error) {
 			if err := s.probe(ctx, ""); err != nil { // a process that may not save would fail when it is needed
 				return nil, err
 			}
-			s.Logger.Info("another process holds the lease, so this one stands by",
-				"holder", workerkind.HolderName(holder), "lease", time.Duration(record.GetLease()))
+			s.logStandby(record)
 		}
 		s.Status.Standby, s.Status.Waiting = true, false
 		s.noteRecord(record, list.GetNewestSequence())
@@ -172,6 +171,28 @@ func (s *sink) acquire(ctx context.Context) (*Turn, error) {
 			return nil, err
 		}
 	}
+}
+
+// patience returns how long a record must stay the same before this process takes the lease. A
+// process with another route waits one lease more, so that the holder's spare or successor is first.
+func (s *sink) patience(record *ballastv1.Sink) (patience time.Duration) {
+	holder, lease := record.GetHolder(), time.Duration(record.GetLease())
+	if workerkind.HolderName(holder) != "" && holder != s.holder {
+		patience = lease
+	}
+	if workerkind.RoutesDiffer(holder, s.holder) {
+		patience += lease
+	}
+	return patience
+}
+
+func (s *sink) logStandby(record *ballastv1.Sink) {
+	holder := workerkind.HolderName(record.GetHolder())
+	if holder == "" {
+		s.Logger.Info("the last process had another target or filter and may come back, so this one stands by", "for", s.patience(record))
+		return
+	}
+	s.Logger.Info("another process holds the lease, so this one stands by", "holder", holder, "lease", time.Duration(record.GetLease()))
 }
 
 // hasRenewed reports whether a change of a sink shows that its holder runs. A holder that was

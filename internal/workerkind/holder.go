@@ -8,7 +8,7 @@ import (
 )
 
 // The holder of a sink is a text that names one process, and ends with the digest of its route:
-// its target and its filter. The digest thus goes when the process gives up the lease.
+// its target and its filter.
 const routeMark = " route:"
 
 // NewHolder returns the text with which this process holds a sink. It has at most 80 bytes.
@@ -22,6 +22,10 @@ func HolderName(holder string) string {
 	name, _, _ := strings.Cut(holder, routeMark)
 	return name
 }
+
+// OnlyRoute returns a holder without its name. That text holds no lease, but a process with the
+// same route may take the sink sooner than others.
+func OnlyRoute(holder string) string { return strings.TrimPrefix(holder, HolderName(holder)) }
 
 // RoutesDiffer reports whether two holders are known to have different targets or filters.
 func RoutesDiffer(a, b string) bool {

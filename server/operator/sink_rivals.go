@@ -21,10 +21,24 @@ type rival struct {
 
 // noteRival remembers a process whose save has failed, if it is a rival of the sink's holder.
 func (s *Sinks) noteRival(stored *sinks.Sink, process string) {
-	if workerkind.RoutesDiffer(stored.Holder, process) {
+	if workerkind.HolderName(stored.Holder) != "" && workerkind.RoutesDiffer(stored.Holder, process) {
 		recent := s.recentOf(stored.Name)
 		recent.rival = rival{process, stored.Holder, time.Now()}
 		s.recent.Store(stored.Name, recent)
+	}
+}
+
+// rivalOf returns the process that has lately been a rival of a sink's present holder.
+func (s *Sinks) rivalOf(stored *sinks.Sink) (_ rival, found bool) {
+	r := s.recentOf(stored.Name).rival
+	return r, r.holder == stored.Holder && time.Since(r.at) < rivalMemory
+}
+
+// keepRoute leaves the route in a sink whose holder gives up the lease while it has a rival. The
+// rival could otherwise take the sink, and the receiver's events, whenever the holder restarts.
+func (s *Sinks) keepRoute(stored, wanted *sinks.Sink) {
+	if _, found := s.rivalOf(stored); found && wanted.Holder == "" {
+		wanted.Holder = workerkind.OnlyRoute(stored.Holder)
 	}
 }
 
@@ -32,7 +46,7 @@ func (s *Sinks) noteRival(stored *sinks.Sink, process string) {
 // change ends the condition, because it replaces the holder.
 func (w *Workers) Rivals() (found []conditions.Condition) {
 	for _, stored := range w.sinks.store.Sinks() {
-		if r := w.sinks.recentOf(stored.Name).rival; r.holder == stored.Holder && time.Since(r.at) < rivalMemory {
+		if r, has := w.sinks.rivalOf(&stored); has {
 			found = append(found, conditions.SinkNameTaken.New("the process %s sends no events, because %s holds the sink %s "+
 				"with another target or filter", workerkind.HolderName(r.process), workerkind.HolderName(r.holder), stored.Name))
 		}

@@ -133,6 +133,7 @@ func (s *Sinks) save(ctx context.Context, r *ballastv1.SaveSinkRequest, wanted s
 	if err := s.checkPosition(r); err != nil {
 		return false, 0, err
 	}
+	s.keepRoute(&stored, &wanted)
 	// A refill forgets the destination, and versions before 8 cannot store one.
 	if wanted.Position < stored.Position || s.operator.cfg.Store.ClusterVersion() < proposal.Version8 {
 		wanted.Destination = sinks.Destination{}

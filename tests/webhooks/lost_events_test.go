@@ -47,6 +47,26 @@ func testTakenName(b *bank, name string) {
 	}
 }
 
+// A supervisor keeps starting a rival, so one may come while the holder restarts.
+func testRivalDuringARestart(b *bank, name string) {
+	b.open(name, name+"-a")
+	first, second := b.receive(acceptAll), b.receive(acceptAll)
+	old := b.startSink(b.reader, name, first, "--lease=1m")
+	b.awaitEvents(first, b.credit(name+"-a"))
+	rival := b.startSink(b.reader, name, second)
+	rival.AwaitOutput("stands by")
+	b.awaitEvents(first, b.credit(name+"-a"))
+	rival.WantExit(1, "another target or filter")
+
+	old.Stop(patience)
+	rival = b.startSink(b.reader, name, second)
+	rival.AwaitOutput("stands by")
+	missed := b.credit(name + "-a")
+	b.startSink(b.reader, name, first)
+	b.awaitEvents(first, missed)
+	rival.WantExit(1, "another target or filter")
+}
+
 // A holder that was killed stays in the record, and must not keep its successor out.
 func testChangedTarget(b *bank, name string) {
 	b.open(name, name+"-a")

@@ -117,6 +117,7 @@ func TestSink(t *testing.T) {
 	b.run("returned", testReturned)
 	b.run("ledgers", testSeveralLedgers)
 	b.run("taken", testTakenName)
+	b.run("restarted", testRivalDuringARestart)
 	b.run("changed", testChangedTarget)
 	b.run("limited", testHeldBackIsADefault)
 }

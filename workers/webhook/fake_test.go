@@ -44,6 +44,8 @@ type world struct {
 	expired uint64
 	// staleWatches is how many of the next watches get a member that is cut off from the leader.
 	staleWatches int
+	// onFollow is called at the start of each watch.
+	onFollow func()
 	// status answers a request. 0: the connection fails.
 	status     func(sequence uint64) int
 	retryAfter string
@@ -54,7 +56,9 @@ type world struct {
 }
 
 func newWorld(t *testing.T) *world {
-	return &world{t: t, lease: time.Minute, giveUpAfter: time.Hour, ids: map[uint64]string{}, status: func(uint64) int { return 200 }}
+	return &world{
+		t: t, lease: time.Minute, giveUpAfter: time.Hour, ids: map[uint64]string{}, onFollow: func() {}, status: func(uint64) int { return 200 },
+	}
 }
 
 func (w *world) locked(do func()) {
@@ -157,14 +161,16 @@ type process struct {
 	status        workers.SinkStatus
 }
 
-func (w *world) start(killAt int) *process {
+func (w *world) start(killAt int) *process { return w.startWith(killAt, workers.Route{}) }
+
+func (w *world) startWith(killAt int, route workers.Route) *process {
 	secrets, _ := ParseSecrets(testSecret)
 	endpoint, _ := NewEndpoint("http://127.0.0.1/events", secrets, false)
 	ctx, stop := context.WithCancel(w.t.Context())
 	p := &process{w: w, stop: stop, done: make(chan error, 1), killAt: killAt}
 	endpoint.http.Transport = p
 	report := func(s workers.SinkStatus) { w.locked(func() { p.status = s }) }
-	sink := workers.SinkConfig{Name: "mail", After: new(uint64), Lease: w.lease, Logger: hclog.NewNullLogger(), Report: report}
+	sink := workers.SinkConfig{Name: "mail", Route: route, After: new(uint64), Lease: w.lease, Logger: hclog.NewNullLogger(), Report: report}
 	var running sync.WaitGroup
 	w.t.Cleanup(running.Wait) // a stop takes simulated time
 	running.Go(func() {
@@ -246,6 +252,7 @@ func (w *world) errExpired() error {
 func (p *process) Follow(ctx context.Context, from client.Position) iter.Seq2[*ballastv1.WatchResponse, error] {
 	return func(yield func(*ballastv1.WatchResponse, error) bool) {
 		after, stale := from.Sequence, false
+		p.w.onFollow()
 		p.w.locked(func() { stale, p.w.staleWatches = p.w.staleWatches > 0, p.w.staleWatches-1 })
 		for stale && wait.For(ctx, time.Second) == nil {
 			if !yield(&ballastv1.WatchResponse{Sequence: after, NewestSequence: after}, nil) {
