@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/panics"
 	"github.com/ballastdb/ballast/internal/testing/pgtest"
 	"github.com/ballastdb/ballast/internal/testing/testcheck"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -69,6 +70,15 @@ func (f endlessFeed) Watch(context.Context, client.Position) iter.Seq2[*ballastv
 				return
 			}
 		}
+	}
+}
+
+func TestAPanicOfTheReaderEndsTheSink(t *testing.T) {
+	connect := pgtest.Start(t).Connect("postgres")
+	pgtest.Do(t, connect, DDL("ballast"))
+	feed := endlessFeed(func(*ballastv1.Entry) { panic("bug") })
+	if err := Run(t.Context(), feed, Config{Connect: connect, Schema: "ballast", ClusterID: cluster}); !panics.Is(err) {
+		t.Errorf("the sink ended with %v", err)
 	}
 }
 
