@@ -174,7 +174,7 @@ func (s *sink) acquire(ctx context.Context) (*Turn, error) {
 }
 
 // patience returns how long a record must stay the same before this process takes the lease. A
-// process with another route waits one lease more, so that the holder's spare or successor is first.
+// process with another route waits one lease more, so that a spare or a successor is first.
 func (s *sink) patience(record *ballastv1.Sink) (patience time.Duration) {
 	holder, lease := record.GetHolder(), time.Duration(record.GetLease())
 	if workerkind.HolderName(holder) != "" && holder != s.holder {
