@@ -95,6 +95,9 @@ func (k *copier) readPolicies(ctx context.Context) (ops []*ballastv1.Operation, 
 			if isOn {
 				way = client.WithMerge()
 			}
+			if isOn && p.payment == "" { // a merge would keep the old card
+				way = client.WithRemove("payment_reference")
+			}
 			terms := client.TopUpPolicy{Threshold: p.threshold, Amount: p.amount, Target: p.target, Payment: p.payment}
 			ops = append(ops, client.NewSetTopUpPolicy(account, terms, way))
 		}
