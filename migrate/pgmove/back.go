@@ -13,7 +13,7 @@ import (
 )
 
 // DecideUnbooked says what to do about the rows that a way back or settling has not booked.
-const DecideUnbooked = "Book what is due, and then empty ballast_move.unbooked: see " + guide + "#if-ballast-is-down"
+const DecideUnbooked = "Book what is due, and then empty ballast_move.unbooked: see " + guide + "#if-changes-are-not-booked"
 
 // Booked is the outcome of a way back, or of settling.
 type Booked struct {
@@ -66,7 +66,7 @@ func (m *Move) Back(ctx context.Context, c *client.Client, dryRun bool) (b Booke
 		return b, err
 	}
 	if dryRun {
-		return b, m.list(ctx, &b, true)
+		return b, m.list(ctx, c, &b, true)
 	}
 	m.serving = Neither
 	err = m.setFences(ctx, true)
@@ -88,7 +88,7 @@ func (m *Move) Back(ctx context.Context, c *client.Client, dryRun bool) (b Booke
 	if err := m.listLost(ctx, c, last); err != nil {
 		return b, err
 	}
-	return b, m.list(ctx, &b, true)
+	return b, m.list(ctx, c, &b, true)
 }
 
 // BackWithoutBallast lets PostgreSQL serve with the entries that the sink's tables have. Settle
@@ -117,7 +117,7 @@ func (m *Move) BackWithoutBallast(ctx context.Context, dryRun bool) (b Booked, _
 	if err != nil {
 		return b, err
 	}
-	return b, m.list(ctx, &b, true)
+	return b, m.list(ctx, nil, &b, true)
 }
 
 // Settle puts the ledger on standby, and books the entries that PostgreSQL lacks. force accepts a
@@ -160,7 +160,7 @@ func (m *Move) Settle(ctx context.Context, c *client.Client, force bool) (b Book
 	if err := m.listLost(ctx, c, last); err != nil {
 		return b, err
 	}
-	return b, m.list(ctx, &b, false)
+	return b, m.list(ctx, c, &b, false)
 }
 
 func (m *Move) putOnStandby(ctx context.Context, c *client.Client) error {

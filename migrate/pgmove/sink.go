@@ -1,7 +1,6 @@
 package pgmove
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -79,74 +78,4 @@ func scanEntry(row pgx.CollectableRow) (*ballastv1.Entry, error) {
 		e.Hold = &ballastv1.HoldChange{Id: *hold, InParts: inParts}
 	}
 	return e, err
-}
-
-// Left is something in the ledger that the table has not taken.
-type Left struct {
-	What    string `json:"what"`
-	Account string `json:"account"`
-	ID      string `json:"id"`
-	Amount  string `json:"amount"`
-	Note    string `json:"note"`
-}
-
-// leftInSink selects the terms that a balance cannot express. Rolling caps are only in the newest
-// entry that has set their list.
-const leftInSink = `SELECT what, account, t.id, coalesce(t.amount::text, ''), note FROM (
-	SELECT 'open top-up', account, id::text, amount, 'the card may have been charged' FROM %[1]s.top_ups WHERE state = 'open'
-	UNION ALL SELECT 'hold', account, id, remaining, 'not set aside in the table' FROM %[1]s.holds WHERE state = 'open'
-	UNION ALL SELECT 'grant', account, id, remaining + held + coalesce(waiting, 0),
-		CASE WHEN waiting > 0 THEN 'has not started, so it is not in the table' ELSE 'plain balance in the table' END
-		FROM %[1]s.grants WHERE remaining + held + coalesce(waiting, 0) > 0
-	UNION ALL SELECT 'freeze', id, '', NULL, 'not enforced by the table' FROM %[1]s.accounts WHERE (frozen OR suspended) AND NOT system
-	UNION ALL SELECT 'pause', account, '', NULL, 'charge no card, because a payment has gone back' FROM (` + pausedInSink + `) paused
-	UNION ALL SELECT 'overdraft', id, '', -floor, '' FROM %[1]s.accounts WHERE floor < 0 AND NOT system
-	UNION ALL SELECT 'allowance', account, name, amount, 'every ' || every FROM %[1]s.allowances WHERE NOT off
-	UNION ALL SELECT 'cap', account, period, amount, '' FROM %[1]s.calendar_caps
-	UNION ALL SELECT 'cap', account, period, amount, 'for the codes ' || array_to_string(codes, ',') FROM %[1]s.code_caps
-	UNION ALL SELECT 'cap', credit_account, (cap->>'window')::bigint / 1000000000 || 's',
-		round(coalesce(cap->>'limit', '0')::numeric / 10::numeric ^ scale, scale), 'rolling'
-		FROM (SELECT DISTINCT ON (credit_account, details->'only_numbers') credit_account, details FROM %[1]s.entries
-			WHERE ledger = $1 AND kind IN ('velocity_set', 'code_caps_set') ORDER BY credit_account, details->'only_numbers', sequence DESC) newest,
-		jsonb_array_elements(details->'caps') cap, %[1]s.ledgers WHERE name = $1
-) t (what, account, id, amount, note) JOIN %[1]s.accounts a ON a.id = t.account WHERE a.ledger = $1 AND NOT a.closed`
-
-// notInKeys leaves out the caps that the view has with the same amount.
-const notInKeys = ` AND NOT EXISTS (SELECT FROM ballast_move.keys k
-	WHERE t.what = 'cap' AND t.note = '' AND k.account::text = t.account AND k.period::text = t.id AND k.cap::numeric = t.amount)`
-
-// leftQuery returns the query of the terms that the user's views lack.
-func (m *Move) leftQuery(ctx context.Context) (string, error) {
-	hasKeys, keysErr := m.hasView(ctx, "keys")
-	hasTopUps, topUpsErr := m.hasView(ctx, "topups")
-	query := m.inSink(leftInSink)
-	if hasKeys {
-		query += notInKeys
-	}
-	if hasTopUps { // book has taken the pauses
-		query += " AND what <> 'pause'"
-	}
-	return query + " ORDER BY what DESC, account, t.id", cmp.Or(keysErr, topUpsErr)
-}
-
-// list adds the rows that were not booked, and the ledger's terms if they are asked for.
-func (m *Move) list(ctx context.Context, b *Booked, terms bool) error {
-	collect := func(query string, args ...any) error {
-		rows, _ := m.conn.Query(ctx, query, args...) // rows has the error
-		found, err := pgx.CollectRows(rows, pgx.RowToStructByPos[Left])
-		b.Left = append(b.Left, found...)
-		return err
-	}
-	b.Ledger, b.Left = m.ledger, []Left{}
-	err := collect("SELECT 'unbooked ' || kind, account, id, amount::text, why FROM ballast_move.unbooked ORDER BY entry")
-	if b.Unbooked = len(b.Left); err == nil && terms {
-		var query string
-		if query, err = m.leftQuery(ctx); err == nil {
-			err = collect(query, m.ledger)
-		}
-	}
-	if err != nil {
-		return fmt.Errorf("the step itself has succeeded, but what the table has not taken cannot be listed: %w", err)
-	}
-	return nil
 }

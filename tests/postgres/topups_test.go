@@ -123,3 +123,46 @@ client.chargeback(sequence=entry_of("old-1"), amount="1.00", id="dispute")`)
 		t.Errorf("a pause that has ended is listed:\n%s", out)
 	}
 }
+
+func TestASwitchForgetsACardThatTheViewHasLost(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, 1, oneMember)
+	s.prepare()
+	s.addAutoRecharge("(1)")
+	s.step(switchCommand, "Ballast serves")
+	s.step(backCommand, "PostgreSQL serves")
+	s.do("UPDATE auto_recharge SET card = NULL")
+	s.step(switchCommand, "Ballast serves")
+	policy, err := s.client.GetTopUpPolicy(t.Context(), "1")
+	if card := policy.GetPolicy().GetPaymentReference(); err != nil || card != "" {
+		t.Errorf("the policy has the card %q, %v", card, err)
+	}
+}
+
+// The card may have been charged, and credit_in_ballast has skipped that payment's webhook.
+func TestAnOpenTopUpThatTheSinkLacksIsListed(t *testing.T) {
+	t.Parallel()
+	for name, commands := range map[string][]string{"back": {backCommand}, "settle": {leaveCommand, settleCommand}} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newShop(t, 2, oneMember)
+			s.prepare()
+			s.addAutoRecharge("(1), (2)")
+			s.step(switchCommand, "Ballast serves")
+			s.run("ballast debit 1 25.00 --id first", 0)
+			s.awaitSink("first")
+			s.sink.Kill()
+			s.run("ballast charge 2 25.00 --hold job", 0)
+			var out string
+			for _, command := range commands {
+				out = s.run(command+" -o csv", 0)
+			}
+			if strings.Count(out, "open top-up,1,") != 1 || strings.Count(out, "open top-up,2,") != 1 {
+				t.Errorf("the list does not have each open top-up once:\n%s", out)
+			}
+			if says := strings.Contains(out, "the sink"); says != (name == "back") {
+				t.Errorf("the list mentions the sink: %t\n%s", says, out)
+			}
+		})
+	}
+}
