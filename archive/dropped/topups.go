@@ -204,7 +204,7 @@ func withAnotherCount(terms *ballastv1.SetTopUpPolicy) *ballastv1.SetTopUpPolicy
 // knows has no sequence number, and counts.
 func startedWait(e *ballastv1.Entry) bool {
 	counts := e.GetTopUp().GetUntil() != 0 || e.GetSequence() == 0
-	return isDecline(e) && counts
+	return e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_TOP_UP_DECLINED && counts
 }
 
 // renewal returns the group that removes a policy and sets it again.

@@ -12,7 +12,7 @@ type TopUpChange struct {
 	// LookupOnly means that the lease's holder may look up the charge but must not charge. Ended is
 	// set on the top-up's last entry.
 	LookupOnly, Ended bool
-	// NeedsCharge is set on an EntryTopUpDeclined if the next top-up also waits for a new charge.
+	// NeedsCharge is set on the end of a top-up if the next top-up also waits for a new charge.
 	NeedsCharge bool
 }
 

@@ -59,6 +59,12 @@ func (c *card) countsDecline(e *format.Entry) bool {
 	return !c.foundNothing(e) && c.attempt.payment == c.terms.Payment
 }
 
+// wasTriedInVain reports whether an entry cancels a top-up that workers could charge, and for which
+// they found no charge. Their look-up may be wrong, so the card must wait as after a decline.
+func (c *card) wasTriedInVain(e *format.Entry) bool {
+	return e.Kind == format.EntryTopUpCancelled && e.TopUp.Lease > 1 && !c.attempt.stopped
+}
+
 // foundNothing reports whether a decline only says that a stopped top-up has no charge.
 func (c *card) foundNothing(e *format.Entry) bool {
 	return c.attempt.stopped && len(e.Reference) == 0 && !isFinal(e)

@@ -100,6 +100,36 @@ func (c *cardholder) wantTries(t *testing.T, hours ...time.Duration) {
 
 var firstEight = []time.Duration{0, 1, 3, 7, 15, 31, 63, 127}
 
+// A look-up that misses every charge must not get more tries than a card that is always declined.
+func TestTriesOfACardWhoseChargesAreNeverFound(t *testing.T) {
+	c := newCardholder(newest, time.Hour)
+	policy := cardPolicy(time.Hour, "card-1")
+	policy.TopUp.KeyLifetime = int64(2 * time.Minute)
+	c.send(policy)
+	lease := func() {
+		c.send(format.Operation{Kind: format.KindLeaseTopUp, Timeout: int64(time.Minute), TopUp: &format.TopUpFields{}})
+	}
+	for end := c.now + int64(10*day); c.now < end; {
+		if c.policy().Open == "" {
+			c.play(&step{jump: time.Hour})
+			continue
+		}
+		c.tries = append(c.tries, time.Duration(c.now-start))
+		lease()
+		c.play(&step{jump: time.Hour})
+		lease()
+		foundNothing := settlement(format.OutcomeDeclined)
+		foundNothing.TopUp.Lease = 2
+		c.send(foundNothing)
+		entries := c.steps[len(c.steps)-1].Entries
+		if told := entries[len(entries)-1].HeldBack; told == nil || told.Until != c.policy().RestsUntil {
+			t.Fatalf("no entry says that the next top-up waits until %d: %+v", c.policy().RestsUntil, told)
+		}
+	}
+	c.wantTries(t, 0, 2, 5, 10, 19, 36, 69, 134)
+	c.wantObstacle(t, "eight tries", ledger.ObstacleUnused)
+}
+
 func TestTriesOfADeclinedCardIn90Days(t *testing.T) {
 	t.Run("idle", func(t *testing.T) { newCardholder(newest, time.Hour).live(90*day).wantTries(t, firstEight...) })
 	t.Run("busy", func(t *testing.T) { // after 500 hours the charges are refused, and still count

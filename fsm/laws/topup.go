@@ -165,7 +165,7 @@ func (j *Judge) followCard(c *change) {
 		k.charged = false
 		k.must = false
 		k.declined = declined{}
-	case e.Kind == format.EntryTopUpDeclined:
+	case e.Kind == format.EntryTopUpDeclined, k.wasTriedInVain(e):
 		k.followDecline(e)
 	case e.More().OpeningBalance, e.More().WriteOff: // it is no use
 	case e.Kind == format.EntryPayout:

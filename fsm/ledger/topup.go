@@ -240,16 +240,25 @@ func (u *unit) cancelTopUp(p *policyDraft) {
 	}
 }
 
-// endUncharged cancels a top-up whose card was never tried. If only its key's lifetime has ended,
-// it still counts as an attempt, which limits the harm of a look-up that misses charges.
+// endUncharged cancels a top-up for which the processor has no charge. If workers have tried in
+// vain until its key expired, a look-up may be missing their charges. So the card then waits as it
+// does after a decline.
 func (u *unit) endUncharged(p *policyDraft, d *topUpDraft) {
-	if d.lease == 0 || d.stopped {
+	var until int64
+	var needsCharge bool
+	switch {
+	case d.lease == 0 || d.stopped:
 		p.uncount(&d.topUp, CapCount, 1, u.now())
+	case d.lease > 1:
+		until, needsCharge = u.countFailure(p, d, &Terms{})
 	}
 	p.uncount(&d.topUp, CapSum, d.amount, u.now())
 	p.closeTopUp()
 	d.end(TopUpCancelled, u.now())
-	u.acceptTopUp(u.caused(d), EntryTopUpCancelled, p.owner, d, 0)
+	u.acceptTopUp(u.caused(d), EntryTopUpCancelled, p.owner, d, until).Details.TopUp.NeedsCharge = needsCharge
+	if until != 0 && p.on && p.isBelow(p.owner.general()) { // no top_up_declined tells of this wait
+		u.addHeldBack(p, ObstacleBackOff, until)
+	}
 }
 
 // acceptTopUp accepts a change of a top-up that moves no amount. Its entry concerns the top-up's

@@ -30,22 +30,10 @@ func (u *unit) declineTopUp(r *request, t *accountDraft, d *topUpDraft) {
 	d.end(TopUpDeclined, u.now())
 	var until int64
 	var needsCharge bool
-	switch {
-	case foundNothing(r.op, d):
+	if foundNothing(r.op, d) {
 		p.uncount(&d.topUp, format.CapCount, 1, u.now())
-	case u.follows(declinesBelongToTheirCard) && u.hasAnotherCard(p, d):
-		if u.follows(declinesFollowTheCard) {
-			u.rememberDecline(p, d, r.op.GetTerms())
-			p.uncount(&d.topUp, format.CapCount, 1, u.now())
-			u.waitForCardTests(p)
-		}
-	default:
-		if u.follows(declinesFollowTheCard) {
-			u.rememberDecline(p, d, r.op.GetTerms())
-			pushFront(u.memoryOf(p).tries[:], d.created)
-		}
-		needsCharge = u.countDecline(p)
-		until = p.rest
+	} else {
+		until, needsCharge = u.countFailure(p, d, r.op.GetTerms())
 	}
 	e := u.acceptTopUp(r, format.EntryTopUpDeclined, t, d, until)
 	e.Details.TopUp.NeedsCharge = needsCharge
@@ -54,6 +42,25 @@ func (u *unit) declineTopUp(r *request, t *accountDraft, d *topUpDraft) {
 		d.price.addTo(terms)
 		e.extend().Terms = terms
 	}
+}
+
+// countFailure counts a top-up that has failed against its card. It returns the end of the wait
+// that this starts, or 0, and whether the next try needs a new charge too.
+func (u *unit) countFailure(p *policyDraft, d *topUpDraft, said *format.Terms) (until int64, needsCharge bool) {
+	if u.follows(declinesBelongToTheirCard) && u.hasAnotherCard(p, d) {
+		if u.follows(declinesFollowTheCard) {
+			u.rememberDecline(p, d, said)
+			p.uncount(&d.topUp, format.CapCount, 1, u.now())
+			u.waitForCardTests(p)
+		}
+		return 0, false
+	}
+	if u.follows(declinesFollowTheCard) {
+		u.rememberDecline(p, d, said)
+		pushFront(u.memoryOf(p).tries[:], d.created)
+	}
+	needsCharge = u.countDecline(p)
+	return p.rest, needsCharge
 }
 
 // rememberDecline notes that a top-up's card was declined. That may be an earlier card than the

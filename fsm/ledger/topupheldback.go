@@ -42,9 +42,13 @@ func (u *unit) noticeHeldBack(p *policyDraft, plan topUpPlan) {
 		return
 	}
 	p.wait = wait
+	u.addHeldBack(p, plan.obstacle, plan.roomAt)
+}
+
+func (u *unit) addHeldBack(p *policyDraft, obstacle Obstacle, until int64) {
 	e := u.addEntry(u.automatic(heldBackID).op, format.EntryTopUpHeldBack, p.owner)
 	p.owner.last = e.sequence
-	e.describe().HeldBack = format.HeldBack{Obstacle: uint8(plan.obstacle), Until: plan.roomAt}
+	e.describe().HeldBack = format.HeldBack{Obstacle: uint8(obstacle), Until: until}
 }
 
 // endsWait reports whether a unit that leaves an account at or above its threshold ends the

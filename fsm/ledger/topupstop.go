@@ -150,8 +150,8 @@ func foundNothing(op *format.Operation, d *topUpDraft) bool {
 }
 
 // shortestSearch is how long after its creation a top-up stays open, if its charge may have been
-// requested and is not found. Its end starts no back-off. So with a short key, a look-up that lags
-// would let the card be charged every few minutes, and none of the charges be credited.
+// requested and is not found. With a short key, a look-up that lags would otherwise end the top-up,
+// and its charge would never be credited.
 const shortestSearch = int64(time.Hour)
 
 // mayStillSucceed reports whether a worker's decline comes too early to end a top-up. A processor

@@ -207,6 +207,7 @@ func (s Style) nextTry(declined *ballastv1.TopUpChange) string {
 var waitsFor = map[ballastv1.TopUpObstacle]string{
 	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_COUNT_CAP: "the limit on the number of top-ups",
 	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_SUM_CAP:   "the limit on the sum of top-ups",
+	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_BACK_OFF:  "the back-off after a charge that was not found",
 	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_CEILING:   "room below the ceiling",
 	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_GRANTS:    "room for another grant",
 	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_DEBT:      "a payment or a refund, because the debt exceeds three top-ups",

@@ -250,8 +250,9 @@ const (
 	// The account was below its low-balance threshold, and is not any more. This is automatic: the
 	// operation id, code, reference and event time are those of the entry that caused it.
 	EntryKind_ENTRY_KIND_BALANCE_RECOVERED EntryKind = 45
-	// A top-up is due, and has begun to wait for a cap of its policy, the ceiling or room for its
-	// grant. This is automatic: the operation id is "top-up-held-back".
+	// A top-up is due, and has begun to wait for a cap of its policy, the ceiling, room for its
+	// grant, or the back-off after a cancelled top-up. This is automatic: the operation id is
+	// "top-up-held-back".
 	EntryKind_ENTRY_KIND_TOP_UP_HELD_BACK EntryKind = 46
 	// A payment that another system has booked. Nothing moved: the payment's amount is in `asked`.
 	EntryKind_ENTRY_KIND_PAST_PAYMENT EntryKind = 47
@@ -3382,7 +3383,7 @@ func (x *TopUpChange) GetReason() string {
 // TopUpHeldBack says what a top-up that is due waits for.
 type TopUpHeldBack struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The cap on the count or on the sum, the ceiling, room for its grant, or a large debt.
+	// A cap, the ceiling, room for its grant, a large debt, or the back-off after a cancelled top-up.
 	Obstacle TopUpObstacle `protobuf:"varint,1,opt,name=obstacle,proto3,enum=ballast.v1.TopUpObstacle" json:"obstacle,omitempty"`
 	// The top-up does not open before this log time, in Unix nanoseconds. It opens later if its amount
 	// grows meanwhile. 0: the obstacle has no fixed end.

@@ -31,8 +31,9 @@ const (
 	TopUpOutcome_TOP_UP_OUTCOME_SUCCEEDED TopUpOutcome = 1
 	// Nothing was charged, and under this id nothing will be: the next top-up is made after the
 	// back-off, under another id. If the lease is for lookup only, a decline without a reference
-	// or a reason says that no charge was found. That cancels the top-up, and starts no back-off.
-	// But the processor may complete a charge late. So from a worker, that decline counts as UNKNOWN
+	// or a reason says that no charge was found. That cancels the top-up. It starts the back-off only
+	// if the top-up has had an earlier lease, and is not stopped.
+	// The processor may complete a charge late. So from a worker, that decline counts as UNKNOWN
 	// until the top-up's `charge_by` during a stop, and until the top-up is an hour old if it has
 	// had an earlier lease.
 	TopUpOutcome_TOP_UP_OUTCOME_DECLINED TopUpOutcome = 2

@@ -1269,7 +1269,7 @@ class TopUpHeldBack(Record):
     """TopUpHeldBack says what a top-up that is due waits for."""
 
     obstacle: Literal["paused", "unused", "frozen", "ceiling", "back_off", "count_cap", "sum_cap", "grants", "source", "debt", "final_decline"]
-    """The cap on the count or on the sum, the ceiling, room for its grant, or a large debt."""
+    """A cap, the ceiling, room for its grant, a large debt, or the back-off after a cancelled top-up."""
     until: datetime | None
     """The top-up does not open before this log time,. It opens later if its amount grows meanwhile. If absent: the
     obstacle has no fixed end."""

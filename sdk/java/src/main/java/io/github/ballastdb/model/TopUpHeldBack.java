@@ -10,8 +10,8 @@ public final class TopUpHeldBack extends Model {
   @SerializedName("obstacle") private String obstacle;
   @SerializedName("until") private Instant until;
 
-  /** The cap on the count or on the sum, the ceiling, room for its grant, or a large debt. Known values: paused,
-   * unused, frozen, ceiling, back_off, count_cap, sum_cap, grants, source, debt, final_decline. */
+  /** A cap, the ceiling, room for its grant, a large debt, or the back-off after a cancelled top-up. Known values:
+   * paused, unused, frozen, ceiling, back_off, count_cap, sum_cap, grants, source, debt, final_decline. */
   public String getObstacle() { return obstacle; }
 
   /** The top-up does not open before this log time,. It opens later if its amount grows meanwhile. If absent: the
