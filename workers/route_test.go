@@ -35,7 +35,9 @@ func TestWhichRoutesAreTheSame(t *testing.T) {
 
 func TestAnElectionIsNoSignOfLife(t *testing.T) {
 	before := &ballastv1.Sink{Holder: "a", Renewal: 3<<32 | 7}
-	if hasRenewed(before, &ballastv1.Sink{Holder: "a", Renewal: 4 << 32}) || !hasRenewed(before, &ballastv1.Sink{Holder: "a", Renewal: 3<<32 | 8}) {
+	elected := &ballastv1.Sink{Holder: "a", Renewal: 4 << 32}
+	renewed := &ballastv1.Sink{Holder: "a", Renewal: 3<<32 | 8}
+	if hasRenewed(before, elected) || !hasRenewed(before, renewed) {
 		t.Error("only a renewal within one term shows that the holder runs")
 	}
 }

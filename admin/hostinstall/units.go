@@ -81,15 +81,15 @@ func workers(f clusterplan.Folder) unit {
 		source := filepath.Join(clusterplan.WorkersFolder, name)
 		u.files = append(u.files, file{path: filepath.Join(u.dir, name), group: u.name, mode: 0o640, source: source})
 	}
-	var folders string
+	var folders []byte
 	for _, w := range f.Workers {
 		if w.Writes != "" { // the hyphen lets the other sections run while the folder is missing
-			folders += "ReadWritePaths=-" + w.Writes + "\n"
+			folders = fmt.Appendf(folders, "ReadWritePaths=-%s\n", w.Writes)
 		}
 	}
-	if folders != "" {
+	if folders != nil {
 		u.files = append(u.files, file{
-			path: unitsDir + u.name + ".service.d/10-plan.conf", group: "root", mode: 0o644, content: []byte(asFolderOwner + folders),
+			path: unitsDir + u.name + ".service.d/10-plan.conf", group: "root", mode: 0o644, content: append([]byte(asFolderOwner), folders...),
 		})
 	}
 	return u

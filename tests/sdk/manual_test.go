@@ -112,7 +112,8 @@ func TestTheManualPassesTsc(t *testing.T) {
 	saveExamples(t, root, map[string]string{"js": ".mjs", "ts": ".mts"})
 	for _, file := range []string{ // the pages link to these
 		"docs_recipes_llm_metering_md/model.mjs", "docs_recipes_llm_metering_md/ai-sdk.mjs", "docs_recipes_stripe_topups_md/stripe.ts",
-		"docs_recipes_stripe_returns_md/stripe.ts", "docs_recipes_stripe_returns_md/stripe-returns.ts", "docs_recipes_stripe_returns_md/stripe-credit.ts",
+		"docs_recipes_stripe_returns_md/stripe.ts", "docs_recipes_stripe_returns_md/stripe-returns.ts",
+		"docs_recipes_stripe_returns_md/stripe-credit.ts",
 	} {
 		code, err := os.ReadFile(filepath.Join(library, "examples", filepath.Base(file)))
 		must(t, err)

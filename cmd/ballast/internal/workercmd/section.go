@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -86,7 +87,7 @@ func (s *section) work(ctx context.Context) error {
 		return err
 	}
 	if cli.NeedsTLS(err) {
-		return errors.New(doctor.CertificatesMissing)
+		return errors.New(strings.TrimSuffix(doctor.CertificatesMissing, "."))
 	}
 	return errors.New(cli.InWords(err)) // which has no secrets
 }
