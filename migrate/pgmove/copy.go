@@ -52,6 +52,8 @@ type copier struct {
 	keys    map[keyCap]key
 	// policies has the top-up policies that are on. It is nil until a switch has read them.
 	policies map[string]policy
+	// lastTerms has the newest terms of each policy, even of one that is off, as JSON.
+	lastTerms map[string][]byte
 	// topUps has the ledger's top-ups by the ids of their payments.
 	topUps map[string]*ballastv1.Entry
 	// sent has what was sent under each id.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/jackc/pgx/v5"
+	"google.golang.org/protobuf/encoding/protojson"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/opinfo"
@@ -22,13 +23,16 @@ type policy struct {
 	payment                   string
 }
 
-// policiesInSink selects the policies that are on. No call lists them, and the feed may have lost
-// an old one.
+// policiesInSink selects the newest terms of each policy, and whether the policy is still on. No
+// call lists them, and the feed may have lost an old one.
 const policiesInSink = `SELECT account, (p->>'threshold')::bigint, coalesce((p->>'amount')::bigint, 0),
-		coalesce((p->>'target')::bigint, 0), coalesce(p->>'payment_reference', '')
-	FROM (SELECT DISTINCT ON (1) credit_account AS account, details->'top_up_policy' AS p FROM %[1]s.entries
-		WHERE ledger = $1 AND kind = 'top_up_policy_set' ORDER BY 1, sequence DESC) newest
-	JOIN %[1]s.accounts a ON a.id = account WHERE p ? 'threshold' AND NOT p ? 'off' AND NOT a.closed`
+		coalesce((p->>'target')::bigint, 0), coalesce(p->>'payment_reference', ''), p::text, is_newest
+	FROM (SELECT DISTINCT ON (1) * FROM (
+		SELECT credit_account AS account, details->'top_up_policy' AS p, sequence,
+			sequence = max(sequence) OVER (PARTITION BY credit_account) AS is_newest
+		FROM %[1]s.entries WHERE ledger = $1 AND kind = 'top_up_policy_set'
+	) every WHERE p ? 'threshold' AND NOT p ? 'off' ORDER BY 1, sequence DESC) terms
+	JOIN %[1]s.accounts a ON a.id = account WHERE NOT a.closed`
 
 // pausedInSink selects the accounts whose top-ups are paused.
 const pausedInSink = `SELECT DISTINCT debit_account AS account FROM %[1]s.entries e WHERE ledger = $1 AND details ? 'pauses_top_ups'
@@ -39,11 +43,15 @@ const pausedInSink = `SELECT DISTINCT debit_account AS account FROM %[1]s.entrie
 // findPolicies notes the ledger's policies. The sink must be up to date.
 func (k *copier) findPolicies(ctx context.Context) error {
 	policies := map[string]policy{}
-	var account string
+	k.lastTerms = map[string][]byte{}
+	var account, anyOn, terms string
 	var p policy
+	var isOn bool
 	rows, _ := k.conn.Query(ctx, k.inSink(policiesInSink), k.ledger) // rows has the error
-	_, err := pgx.ForEachRow(rows, []any{&account, &p.threshold, &p.amount, &p.target, &p.payment}, func() error {
-		policies[account] = p
+	_, err := pgx.ForEachRow(rows, []any{&account, &p.threshold, &p.amount, &p.target, &p.payment, &terms, &isOn}, func() error {
+		if k.lastTerms[account] = []byte(terms); isOn {
+			policies[account], anyOn = p, account
+		}
 		return nil
 	})
 	if err != nil {
@@ -57,7 +65,7 @@ func (k *copier) findPolicies(ctx context.Context) error {
 	if err == nil && len(policies) > 0 {
 		return fmt.Errorf("PostgreSQL still serves, because the ledger has %s, as for account %q, and could charge a card after a "+
 			"dispute in PostgreSQL. Add the view ballast_move.topups of %s#if-customers-have-auto-recharge",
-			render.Count(len(policies), "top-up policy", "top-up policies"), account, guide)
+			render.Count(len(policies), "top-up policy", "top-up policies"), anyOn, guide)
 	}
 	return err
 }
@@ -99,9 +107,13 @@ func (k *copier) readPolicies(ctx context.Context) (ops []*ballastv1.Operation, 
 				way = client.WithRemove("payment_reference")
 			}
 			terms := client.TopUpPolicy{Threshold: p.threshold, Amount: p.amount, Target: p.target, Payment: p.payment}
-			ops = append(ops, client.NewSetTopUpPolicy(account, terms, way))
+			op := client.NewSetTopUpPolicy(account, terms, way)
+			if last := k.lastTerms[account]; !isOn && last != nil {
+				err = restoreTerms(op.GetSetTopUpPolicy(), last)
+			}
+			ops = append(ops, op)
 		}
-		return nil
+		return err
 	})
 	for account := range k.policies {
 		if _, stays := listed[account]; !stays {
@@ -110,6 +122,24 @@ func (k *copier) readPolicies(ctx context.Context) (ops []*ballastv1.Operation, 
 	}
 	k.policies = listed
 	return ops, err
+}
+
+// restoreTerms adds the terms that the view cannot state, which a policy loses when it is switched
+// off. It must not copy a field that ends a pause or a decline.
+func restoreTerms(p *ballastv1.SetTopUpPolicy, lastTerms []byte) error {
+	last := &ballastv1.SetTopUpPolicy{}
+	if err := protojson.Unmarshal(lastTerms, last); err != nil {
+		return fmt.Errorf("cannot read the policy's last terms in the sink's tables: %w", err)
+	}
+	if last.GetPrice() > 0 && last.GetAmount() != p.GetAmount() {
+		return errors.New("the last policy had a price for another amount. Set the new terms with ballast topup policy --replace")
+	}
+	p.CountCap, p.SumCap = last.GetCountCap(), last.GetSumCap()
+	p.BackOff, p.KeyLifetime = last.GetBackOff(), last.GetKeyLifetime()
+	p.SourceAccount, p.ExpiresIn = last.GetSourceAccount(), last.GetExpiresIn()
+	p.RoundTo, p.IgnoreHolds = last.GetRoundTo(), last.GetIgnoreHolds()
+	p.Price, p.Currency = last.Price, last.Currency
+	return nil
 }
 
 func (k *copier) parsePolicy(cells [][]byte) (policy, error) {
