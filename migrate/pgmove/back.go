@@ -66,7 +66,7 @@ func (m *Move) Back(ctx context.Context, c *client.Client, dryRun bool) (b Booke
 		return b, err
 	}
 	if dryRun {
-		return b, m.list(ctx, c, &b, true)
+		return b, m.list(ctx, c, &b)
 	}
 	m.serving = Neither
 	err = m.setFences(ctx, true)
@@ -88,7 +88,7 @@ func (m *Move) Back(ctx context.Context, c *client.Client, dryRun bool) (b Booke
 	if err := m.listLost(ctx, c, last); err != nil {
 		return b, err
 	}
-	return b, m.list(ctx, c, &b, true)
+	return b, m.list(ctx, c, &b)
 }
 
 // BackWithoutBallast lets PostgreSQL serve with the entries that the sink's tables have. Settle
@@ -117,7 +117,7 @@ func (m *Move) BackWithoutBallast(ctx context.Context, dryRun bool) (b Booked, _
 	if err != nil {
 		return b, err
 	}
-	return b, m.list(ctx, nil, &b, true)
+	return b, m.list(ctx, nil, &b)
 }
 
 // Settle puts the ledger on standby, and books the entries that PostgreSQL lacks. force accepts a
@@ -160,7 +160,7 @@ func (m *Move) Settle(ctx context.Context, c *client.Client, force bool) (b Book
 	if err := m.listLost(ctx, c, last); err != nil {
 		return b, err
 	}
-	return b, m.list(ctx, c, &b, false)
+	return b, m.list(ctx, c, &b)
 }
 
 func (m *Move) putOnStandby(ctx context.Context, c *client.Client) error {

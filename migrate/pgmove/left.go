@@ -62,15 +62,15 @@ func (m *Move) leftQuery(ctx context.Context) (string, error) {
 	return query + " ORDER BY what DESC, account, t.id", cmp.Or(keysErr, topUpsErr)
 }
 
-// list adds the rows that were not booked, the open top-ups, and the ledger's terms if they are
-// asked for. c is nil while Ballast is down.
-func (m *Move) list(ctx context.Context, c *client.Client, b *Booked, terms bool) error {
+// list adds the rows that were not booked, the open top-ups, and the ledger's terms. c is nil
+// while Ballast is down.
+func (m *Move) list(ctx context.Context, c *client.Client, b *Booked) error {
 	b.Ledger, b.Left = m.ledger, []Left{}
 	err := m.collect(ctx, b, "SELECT 'unbooked ' || kind, account, id, amount::text, why FROM ballast_move.unbooked ORDER BY entry")
 	if b.Unbooked = len(b.Left); err == nil {
 		err = m.listTopUps(ctx, c, b)
 	}
-	if err == nil && terms {
+	if err == nil {
 		err = m.listTerms(ctx, b)
 	}
 	if err != nil {
