@@ -35,7 +35,7 @@ func (s *shop) startProgram(name string) *program {
 // python runs some lines after those of the guide.
 func (s *shop) python(lines string) {
 	s.t.Helper()
-	s.startPython("", "import sys\ndb = psycopg.connect(sys.argv[1], autocommit=True)\n"+lines).WantExit(0)
+	s.startPython("", "import sys\nfrom contextlib import suppress\ndb = psycopg.connect(sys.argv[1], autocommit=True)\n"+lines).WantExit(0)
 }
 
 func (s *shop) startPython(name, rest string) *program {

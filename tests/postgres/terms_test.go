@@ -98,3 +98,17 @@ func TestTokensForOneLedgerAreExplained(t *testing.T) {
 	s.run(fmt.Sprintf(withToken, "sink --role reader")+
 		"ballast sink postgres --connect dbname=shop --schema other --create", 1, "token without --ledger")
 }
+
+func TestSettlingListsTheFreezesAndPausesThatTheSinkLacked(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, 2, oneMember)
+	s.prepare()
+	s.step(switchCommand, "Ballast serves")
+	s.sink.Kill()
+	s.run("set -e; ballast account freeze 1; ballast chargeback old-2 --id dispute", 0)
+	s.step(leaveCommand, "PostgreSQL serves")
+	s.step(settleCommand, "may be incomplete")
+	s.startSink()
+	s.awaitSink("dispute")
+	s.step(settleCommand, "freeze 1", "pause 2")
+}

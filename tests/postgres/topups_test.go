@@ -160,9 +160,32 @@ func TestAnOpenTopUpThatTheSinkLacksIsListed(t *testing.T) {
 			if strings.Count(out, "open top-up,1,") != 1 || strings.Count(out, "open top-up,2,") != 1 {
 				t.Errorf("the list does not have each open top-up once:\n%s", out)
 			}
-			if says := strings.Contains(out, "the sink"); says != (name == "back") {
-				t.Errorf("the list mentions the sink: %t\n%s", says, out)
+			if !strings.Contains(out, "the sink") {
+				t.Errorf("the list does not say that the sink lags:\n%s", out)
 			}
 		})
 	}
+}
+
+func TestAPolicyThatASwitchHasTurnedOffKeepsItsTerms(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, 1, oneMember)
+	s.prepare()
+	s.addAutoRecharge("(1)")
+	s.step(switchCommand, "Ballast serves")
+	s.run(`set -e; ballast topup policy 1 --count 3/24h --sum 200.00/30d --price 40.00 --resume
+		ballast chargeback old-1 1.00`, 0)
+	s.step(backCommand, "PostgreSQL serves")
+	s.step(switchCommand, "Ballast serves")
+	s.step(backCommand, "PostgreSQL serves")
+	s.do("UPDATE auto_recharge SET paused = false, card = 'card-8', charge_cents = 6000")
+	s.run(switchCommand, 1, "price")
+	s.do("UPDATE auto_recharge SET charge_cents = 5000")
+	s.step(switchCommand, "Ballast serves")
+	policy, err := s.client.GetTopUpPolicy(t.Context(), "1")
+	if p := policy.GetPolicy(); err != nil || p.GetPaymentReference() != "card-8" || p.GetCountCap().GetLimit() != 3 ||
+		p.GetSumCap().GetLimit() != 20000 || p.GetPrice() != 4000 {
+		t.Errorf("the policy is %v, %v", p, err)
+	}
+	s.run("ballast topup policy 1", 0, "paused")
 }
