@@ -219,6 +219,10 @@ var (
 		"if it replaces the old cluster, its restore is unfinished: run ballast cluster finish-restore. "+
 			"A split or a staging copy ends with ballast token confirm --allow-workers",
 		"do not allow the workers in a copy whose workers reach real cards or receivers")
+	TokensOff = define("tokens-off", Warning, "restore-from-backup.md", "",
+		"all tokens are still off after a restore, so their callers are refused",
+		"run ballast token confirm NAME for each token that was not revoked after the restored moment; renew or revoke the others",
+		"do not confirm production's tokens in a staging copy: create new ones")
 	PricedTopUpsWait = define("priced-top-ups-wait", Warning, "", "BallastCondition",
 		"a top-up with a price is due, and no worker has asked for such top-ups in the last minute",
 		"run ballast topup worker, or let your own worker charge the price and lease with priced",

@@ -81,7 +81,11 @@ func TestARestoreWithTheOldIDWaitsUntilItIsFinished(t *testing.T) {
 		t.Fatalf("before the finish, there were %d charges and %d events", charges, events.Load())
 	}
 
-	b.run(0, finishLine(target, "--processor", p.url, "--yes"), "The restore is finished")
+	b.run(0, finishLine(target, "--processor", p.url, "--yes"), "The restore is finished", "still off", "--confirm-tokens")
+	if said := b.output(ballastLine("cluster doctor")); !strings.Contains(said, "tokens-off") {
+		t.Errorf("while all tokens are off, the doctor says: %s", said)
+	}
+	b.run(0, finishLine(target, "--processor", p.url, "--yes", "--confirm-tokens"), "These tokens are on again: shop")
 	b.until("the same workers go on", func(ctx context.Context) error {
 		if _, charges := p.paid(t); charges != 1 || events.Load() == 0 {
 			return fmt.Errorf("%d charges and %d events", charges, events.Load())

@@ -30,7 +30,7 @@ func checkCallers(c *diagnosis) {
 	for _, w := range c.Callers.Workers.GetWorkers() {
 		active := slices.ContainsFunc(w.GetProcesses(), func(p *ballastv1.WorkerProcess) bool { return !p.GetStandby() })
 		stopped := slices.ContainsFunc(w.GetProcesses(), func(p *ballastv1.WorkerProcess) bool { return workerkind.IsStopped(p.GetProblem()) })
-		if !active && !stopped && !c.Callers.Workers.GetIncomplete() {
+		if !active && !stopped && !c.Callers.Workers.GetIncomplete() && !c.isIdleForRestore(w) {
 			c.add(workerDown(w))
 		}
 		for _, p := range w.GetProcesses() {

@@ -39,6 +39,9 @@ func callerStories() []story {
 		{"worker-behind", Warning, "", "no route", worker(&process{Version: "0.5.0", Problem: "no route"}), nil},
 		{"worker-version", Warning, "", "runs an unknown release", worker(&process{}), nil},
 		{"worker-certificate-ending", Warning, "", "in 3 days", worker(&process{Version: "0.5.0", CertificateEnds: in(3 * day)}), nil},
+		{"tokens-off", Warning, "", "all tokens are still off", func(e *Evidence, _ []*Member) {
+			e.Callers.Tokens = []*ballastv1.Token{{Name: "shop", Expires: in(90 * day), Unconfirmed: true}}
+		}, nil},
 		{"token-ending", Warning, "", "the token shop expires in 9 days", token(9*day, 9*day), nil},
 		{"token-ending", Critical, "", "an old secret of the token shop", token(90*day, time.Hour), nil},
 	}
@@ -63,15 +66,29 @@ func TestOnlyAnUnfinishedRestoreNamesFinishRestore(t *testing.T) {
 		Precautions: &ballastv1.GetPrecautionsResponse{Origin: "old", WorkersWait: true, KeepsId: new(true)},
 		Tokens:      []*ballastv1.Token{{Name: "shop", Unconfirmed: true}},
 		Workers: &ballastv1.ListWorkersResponse{Workers: []*ballastv1.Worker{
-			{Kind: "webhook", Name: "mail", Processes: []*ballastv1.WorkerProcess{{Problem: waiting.String()}}},
+			{Kind: "webhook", Name: "mail", Processes: []*ballastv1.WorkerProcess{{Standby: true, Problem: waiting.String()}}},
+			{Kind: "webhook", Name: "mail" + workerkind.UrgentSuffix},
 		}},
 	}
 	if found := judge(e); len(found) != 1 || !strings.Contains(found[0].String(), "1 token is off: run ballast cluster finish-restore") {
 		t.Errorf("while the restore is unfinished, it finds %v", found)
 	}
 	e.Callers.Precautions = &ballastv1.GetPrecautionsResponse{Origin: "old"} // as after a split
-	e.Callers.Workers.Workers[0].Processes = nil
+	e.Callers.Tokens = append(e.Callers.Tokens, &ballastv1.Token{Name: "shop-eu"})
+	e.Callers.Workers.Workers = []*ballastv1.Worker{{Kind: "webhook", Name: "mail"}}
 	if found := judge(e); len(found) != 1 || strings.Contains(found[0].String(), "finish-restore") {
 		t.Errorf("afterwards, it finds %v", found)
+	}
+}
+
+func TestAnArchiverWithoutAnActiveProcessIsFoundDuringARestore(t *testing.T) {
+	archiver := &ballastv1.Worker{Kind: workerkind.Archiver, Name: "bucket", Processes: []*ballastv1.WorkerProcess{{Standby: true}}}
+	c := &diagnosis{Evidence: &Evidence{Callers: Callers{
+		Precautions: &ballastv1.GetPrecautionsResponse{WorkersWait: true},
+		Workers:     &ballastv1.ListWorkersResponse{Workers: []*ballastv1.Worker{archiver}},
+	}}}
+	checkCallers(c)
+	if len(c.found) != 1 || !strings.Contains(c.found[0].What, "has no active process") {
+		t.Errorf("%+v", c.found)
 	}
 }

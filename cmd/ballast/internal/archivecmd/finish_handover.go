@@ -35,7 +35,7 @@ func (f *finisher) handOver(ctx context.Context) error {
 	case err != nil:
 		return err
 	case isDone:
-		f.sayNext(waits)
+		f.sayNext(waits, off)
 		return nil
 	case waits:
 		a.Note("Some work is left for you, as listed above, so top-ups and events still wait. First do what needs no caller, and run the " +
@@ -66,10 +66,14 @@ func (f *finisher) decideWorkers(ctx context.Context, p *ballastv1.GetPrecaution
 	return false, nil
 }
 
-// sayNext ends a run that has left no work.
-func (f *finisher) sayNext(workersWait bool) {
+// sayNext ends a run that has left no work. off has the tokens that were off before the run.
+func (f *finisher) sayNext(workersWait bool, off []string) {
 	if workersWait {
 		f.a.Note("Top-ups and events still wait. If this cluster replaces production, end with: ballast token confirm --allow-workers")
+	}
+	if len(off) > 0 && !f.confirmTokens {
+		f.a.Note("warning: these tokens are still off, so their callers are refused: %s. If none was revoked after the sources' end, "+
+			"run the same command with --confirm-tokens. Otherwise replace their secrets, as shown above.", strings.Join(off, ", "))
 	}
 	f.a.Note("Next, start the workers that you have stopped, and then the callers.")
 }
@@ -130,7 +134,7 @@ func (f *finisher) runWithoutSource(ctx context.Context) (err error) {
 	}
 	waits, err := f.decideWorkers(ctx, f.loss.Precautions, true)
 	if err == nil {
-		f.sayNext(waits)
+		f.sayNext(waits, tokens.Off)
 	}
 	return err
 }
