@@ -144,7 +144,7 @@ func (r *reporter) report(ctx context.Context, state State) bool {
 func (r *reporter) request(state State) *ballastv1.ReportWorkerRequest {
 	p := &ballastv1.WorkerProcess{
 		Id: r.id, Host: line(r.host, workerkind.MaxText), Version: version.String(), Standby: state.Standby,
-		LagSeconds: uint32(max(state.Lag, 0) / time.Second), Problem: line(state.Problem, workerkind.MaxText),
+		LagSeconds: uint32(max(state.Lag, 0) / time.Second), Problem: problemLine(state.Problem),
 		CertificateEnds: endsSoon(r.Certificate),
 	}
 	if state.Position != nil && !state.Standby {
@@ -176,4 +176,17 @@ func (r *reporter) sayStopped(ctx context.Context) {
 func line(text string, most int) string {
 	text = strings.Join(strings.FieldsFunc(text, unicode.IsControl), " ")
 	return strings.ToValidUTF8(text[:min(len(text), most)], "")
+}
+
+// problemLine fits a problem into a report. It cuts between words, and shows the cut.
+func problemLine(problem string) string {
+	const more = " ..."
+	if problem = line(problem, len(problem)); len(problem) <= workerkind.MaxText {
+		return problem
+	}
+	kept := line(problem, workerkind.MaxText-len(more)+1)
+	if words, _, found := strings.CutLast(kept, " "); found {
+		return words + more
+	}
+	return line(kept, workerkind.MaxText)
 }

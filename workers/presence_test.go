@@ -142,3 +142,10 @@ func TestLongTextsFitAndNamesStayDistinct(t *testing.T) {
 		t.Errorf("two targets share a name: %v", names)
 	}
 }
+
+func TestALongProblemIsCutBetweenWords(t *testing.T) {
+	got := problemLine(strings.Repeat("another schema\n", 30))
+	if len(got) > workerkind.MaxText || !strings.HasSuffix(got, " schema ...") && !strings.HasSuffix(got, " another ...") {
+		t.Errorf("%d bytes: %s", len(got), got)
+	}
+}

@@ -305,8 +305,8 @@ func explained(err error, d *database) error {
 	if !refused || status.Reason != ballastv1.Reason_REASON_OTHER_HISTORY {
 		return fmt.Errorf("the feed cannot continue after entry %d, the last entry in schema %s: %w", d.at.Sequence, d.schema, err)
 	}
-	return fmt.Errorf("%w. Keep the tables, and give them to ballast cluster finish-restore: they may have the only copy of those "+
-		"entries. If there was no restore, create the tables again (--create) in another schema. "+
+	return fmt.Errorf("%w. Keep the tables, and give them to ballast cluster finish-restore: they may have the only copy. "+
+		"If there was no restore, use --create with another schema. "+
 		"The feed cannot continue after entry %d, the last entry in schema %s: %w",
 		ErrOtherHistory, d.at.Sequence, d.schema, err)
 }
