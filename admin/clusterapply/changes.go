@@ -38,8 +38,8 @@ const (
 // is missing, the steps are set in spite of the error.
 func (r *Run) PlanChanges(ctx context.Context, c Consent) (err error) {
 	if r.Plan.InPlace {
-		return fmt.Errorf("a plan with --in-place has no hosts to install: start or restart %s, and run ballast cluster form %s",
-			r.inPlaceAdvice(), r.Dir)
+		return fmt.Errorf("a plan with --in-place has no hosts to install: start or restart %s, and run ballast cluster form %s. "+
+			"To renew its certificates, run ballast cluster plan --out %[2]s", r.inPlaceAdvice(), r.Dir)
 	}
 	r.Steps, r.former.NewOn = nil, c.NewOn
 	answers := r.cluster.StatusOfAll(ctx)

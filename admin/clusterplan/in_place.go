@@ -66,6 +66,13 @@ func (w *writer) writeRunScript() error {
 const runScript = `#!/bin/sh
 # Runs all members and workers of this plan, until it is ended. Each host's folder has their logs.
 set -eu
+id_file="$(dirname "$0")/.run.pid"
+other=$(cat "$id_file" 2>/dev/null || true)
+if [ "$other" != $$ ] && ps -ww -o args= -p "$other" 2>/dev/null | grep -q 'run\.sh'; then
+	echo "This plan is running already. To restart it, run kill $other, and wait until that process has ended." >&2
+	exit 1
+fi
+echo $$ >"$id_file"
 member() {
 	exec ballastd run --config ballastd.toml --permit operator --peers %s 2>>ballastd.log
 }
