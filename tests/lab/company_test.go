@@ -57,7 +57,8 @@ func (l *lab) openCompany() *company {
 	co.secrets, co.senders, co.chargedBy = "plan/secrets", map[string]int{}, map[string]int{}
 	const password = "a \"b\" $c \\d `e` %f #g" // all that a shell or systemd might take for syntax
 	server := pgtest.Start(t)
-	server.Listen(t, gateway)
+	pair := l.trustedCertificate()
+	server.Listen(t, gateway, pair.Certificate, pair.Key)
 	pgtest.Do(t, server.Connect("postgres"), "CREATE ROLE ballast LOGIN PASSWORD '"+password+"'", "CREATE DATABASE billing OWNER ballast")
 	co.database = server.Connect("billing")
 	t.Setenv("DB_PASSWORD", password)
@@ -68,7 +69,8 @@ func (l *lab) openCompany() *company {
 	endpoint, _ := co.store.LookupEnv("AWS_ENDPOINT_URL")
 	store, err := url.Parse(endpoint)
 	must(t, err)
-	certificate := l.trustedCertificate()
+	certificate, err := tls.X509KeyPair(pair.Certificate, pair.Key)
+	must(t, err)
 	proxy := httputil.NewSingleHostReverseProxy(store)
 	toStore := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if co.storeIsDown.Load() {
@@ -90,7 +92,7 @@ func (l *lab) openCompany() *company {
 }
 
 // trustedCertificate returns one for the gateway, from an authority that all machines trust.
-func (l *lab) trustedCertificate() tls.Certificate {
+func (l *lab) trustedCertificate() pki.Pair {
 	l.t.Helper()
 	id := tlsauth.Identity{Cluster: uuid.New(), Role: tlsauth.Member, Name: "company"}
 	authority, err := pki.NewAuthority(id.Cluster, pki.DefaultLife, time.Now())
@@ -102,9 +104,7 @@ func (l *lab) trustedCertificate() tls.Certificate {
 	}
 	l.t.Setenv("SSL_CERT_FILE", filepath.Join(l.hosts[0].root, "etc/ssl/certs/company.pem"))
 	l.t.Setenv("AWS_CA_BUNDLE", "") // the machine's value would replace SSL_CERT_FILE for the store
-	certificate, err := tls.X509KeyPair(pair.Certificate, pair.Key)
-	must(l.t, err)
-	return certificate
+	return pair
 }
 
 // ServeHTTP is the company's service.
