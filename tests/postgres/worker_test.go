@@ -25,7 +25,8 @@ def disputed(wallet):
     in_table = f"""SELECT apply('dp-{wallet}', {wallet}, -5000, 'chargeback');
         UPDATE changes SET refunded_cents = 5000 WHERE id = 'pi-{wallet}'; UPDATE auto_recharge SET paused = true WHERE wallet = {wallet}"""
     with suppress(ballast.ConflictError):
-        follow(db, lambda: db.execute(in_table), lambda: client.chargeback(sequence=entry_of(f"pi-{wallet}"), amount="50.00", id=f"dp-{wallet}"))
+        follow(db, lambda: db.execute(in_table),
+            lambda: client.chargeback(sequence=entry_of(f"pi-{wallet}"), amount="50.00", id=f"dp-{wallet}"))
 
 for wallet in 1, 2, 3:
     paid(wallet)

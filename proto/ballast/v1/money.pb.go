@@ -195,7 +195,7 @@ const (
 	EntryKind_ENTRY_KIND_TOP_UP_DECLINED EntryKind = 23
 	// The outcome of the charge for a top-up is unknown. The top-up stays open.
 	EntryKind_ENTRY_KIND_TOP_UP_UNKNOWN EntryKind = 24
-	// A top-up was cancelled before it was leased. The operation id is the top-up's.
+	// A top-up ended without a charge, and no card has declined. The operation id is the top-up's.
 	EntryKind_ENTRY_KIND_TOP_UP_CANCELLED EntryKind = 25
 	// A caller made a grant. The amount came from the ledger's system account of credits.
 	EntryKind_ENTRY_KIND_GRANT_CREATED EntryKind = 26
