@@ -90,6 +90,9 @@ func checkSameTables(t *testing.T, got, want string) {
 	t.Helper()
 	for table := range strings.FieldsSeq(sinkTables) {
 		query := "SELECT * FROM ballast." + table
+		if table == "position" { // until the raise, details_after says when the sink last asked for the version
+			query = "SELECT (to_jsonb(p) - CASE WHEN schema_version < 9 THEN 'details_after' ELSE '' END)::text FROM ballast.position p"
+		}
 		credittest.Same(t, table, credittest.Rows(t, got, query), credittest.Rows(t, want, query))
 	}
 }
