@@ -139,8 +139,9 @@ clientResources:
 # The archiver, the sinks and the workers with a `processor` share the Deployment FULLNAME-workers, which has two pods. A worker gets
 # a Deployment of its own if its values need that: other `replicas` than 2, `resources`, a key in otherPods, a mountPath that is taken or
 # in /etc/ssl, $(NAME), --status-address or /etc/ballast/client in its args, or a variable that affects a whole process, such as
-# GOMEMLIMIT. `replicas` is 2 by default, or 1 with a volume that a second node may be unable to mount. The Services FULLNAME-archive and
-# FULLNAME-sink-NAME name each status port.
+# GOMEMLIMIT. So does a worker without `replicas` that has a volume which a second node may be unable to mount. Such a Deployment has one
+# pod by default; the archiver's has two, unless it has such a volume. The Services FULLNAME-archive and FULLNAME-sink-NAME name each
+# status port.
 
 # Continuous backup.
 archive:

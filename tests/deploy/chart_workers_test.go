@@ -94,19 +94,21 @@ func TestAWorkerRunsApartIfItsValuesNeedAPodOfTheirOwn(t *testing.T) {
 	const mount = "sinks.mail.volumeMounts[0].name=v,sinks.mail.volumeMounts[0].mountPath=/keys,sinks.mail.volumes[0].name=v,"
 	const taken = "sinks.books.volumeMounts[0].name=v,sinks.books.volumeMounts[0].mountPath=/keys,sinks.mail.volumes[0].configMap.name=ca"
 	for value, want := range map[string]string{
-		"sinks.mail.replicas=0":                           "",
-		"sinks.mail.replicas=1":                           "1 apart",
-		"sinks.mail.replicas=2":                           "shared",
-		"sinks.mail.resources.limits.memory=1Gi":          "2 apart",
-		"otherPods.sink-mail.nodeSelector.pool=far":       "2 apart",
-		"sinks.mail.args={--ledger=$(LEDGER)}":            "2 apart",
-		"sinks.mail.env[0].name=GOMEMLIMIT":               "2 apart",
-		"sinks.mail.env[0].name=HTTPS_PROXY":              "shared",
-		mount + "sinks.mail.volumes[0].nfs.path=/":        "1 apart",
-		mount + "sinks.mail.volumes[0].configMap.name=ca": "shared",
-		mount + taken: "2 apart",
-		"sinks.mail.args={--cert=/etc/ballast/client/tls.crt}":                                  "2 apart",
-		"sinks.mail.volumeMounts[0].name=v,sinks.mail.volumeMounts[0].mountPath=/etc/ssl/certs": "2 apart",
+		"sinks.mail.replicas=0":                                "",
+		"sinks.mail.replicas=1":                                "1 apart",
+		"sinks.mail.replicas=3":                                "3 apart",
+		"sinks.mail.replicas=2,otherPods.sink-mail.labels.a=b": "2 apart",
+		"sinks.mail.replicas=2":                                "shared",
+		"sinks.mail.resources.limits.memory=1Gi":               "1 apart",
+		"otherPods.sink-mail.nodeSelector.pool=far":            "1 apart",
+		"sinks.mail.args={--ledger=$(LEDGER)}":                 "1 apart",
+		"sinks.mail.env[0].name=GOMEMLIMIT":                    "1 apart",
+		"sinks.mail.env[0].name=HTTPS_PROXY":                   "shared",
+		mount + "sinks.mail.volumes[0].nfs.path=/":             "1 apart",
+		mount + "sinks.mail.volumes[0].configMap.name=ca":      "shared",
+		mount + taken: "1 apart",
+		"sinks.mail.args={--cert=/etc/ballast/client/tls.crt}":                                  "1 apart",
+		"sinks.mail.volumeMounts[0].name=v,sinks.mail.volumeMounts[0].mountPath=/etc/ssl/certs": "1 apart",
 	} {
 		_, objects := render(t, slices.Concat(everything, []string{value}))
 		if got, _, _ := strings.Cut(runningWorkers(t, objects)["sink-mail"], ":"); got != want {
@@ -119,6 +121,7 @@ func TestTheArchiverHasAStandbyAndAddsNoClusterDuringARecovery(t *testing.T) {
 	for value, want := range map[string]string{
 		"recovery=false": "shared: --standby", "archive.replicas=1": "1 apart:", "archive.volumes[0].name=disk": "1 apart:",
 		"archive.volumes[0].name=nfs,archive.replicas=2": "shared: --standby", "recovery=true": "shared: --standby --continue-only",
+		"otherPods.archive.nodeSelector.pool=far": "2 apart: --standby",
 	} {
 		_, objects := render(t, slices.Concat(everything, []string{value}))
 		got := regexp.MustCompile(`( ballast)? archive run \S+| --status-address\S+`).ReplaceAllString(runningWorkers(t, objects)["archive"], "")

@@ -1,6 +1,6 @@
 {{/*
 The workers that run a command of ballast, by component, as JSON: the archiver, the sinks, and the workers with a `processor`.
-Each has the fields of its values, `command` without "ballast", and `replicas`.
+Each has the fields of its values, `command` without "ballast", and `replicas`. With `single`, one pod is enough if it runs apart.
 */}}
 {{- define "ballast.sections" -}}
 {{- $all := dict -}}
@@ -24,7 +24,8 @@ Each has the fields of its values, `command` without "ballast", and `replicas`.
 {{- $replicas := 2 -}}
 {{- /* A second node may be unable to mount any other volume. */ -}}
 {{- range $spec.volumes }}{{ if not (pick . "secret" "configMap" "projected" "emptyDir") }}{{ $replicas = 1 }}{{ end }}{{ end -}}
-{{- if not (kindIs "invalid" $spec.replicas) }}{{ $replicas = int $spec.replicas }}{{ end -}}
+{{- if not (kindIs "invalid" $spec.replicas) }}{{ $replicas = int $spec.replicas -}}
+{{- else if ne $component "archive" }}{{ $_ := set $spec "single" true }}{{ end -}}
 {{- if eq $component "archive" -}}
 {{- if gt $replicas 1 }}{{ $_ := set $spec "command" (append $spec.command "--standby") }}{{ end -}}
 {{- /* A drill has production's target, and must not write to it. */ -}}

@@ -38,6 +38,7 @@
 {{- $_ := merge $shared (dict "identity" $identity) (pick $spec "serviceAccountName") -}}
 
 {{- else if $spec.replicas -}}
+{{- if $spec.single }}{{ $_ := set $spec "replicas" 1 }}{{ end -}}
 {{- $_ := set $spec "command" (prepend $command "ballast") }}{{ $_ := set $spec "identity" $identity -}}
 {{- if and (eq $component "archive") (gt (int $spec.replicas) 1) }}{{ $_ := set $spec "maxUnavailable" 1 }}{{ end -}}
 {{- include "ballast.client" (list $ $component $spec) -}}
@@ -53,7 +54,7 @@ spec:
   publishNotReadyAddresses: true
   selector: {{- include "ballast.selector" (list $ (hasKey $ports $component | ternary "workers" $component)) | nindent 4 }}
   ports:
-    - {name: status, port: {{ $port }}, targetPort: {{ $port }}}
+    - {name: status, port: {{ $port }}, targetPort: {{ hasKey $ports $component | ternary $port "status" }}}
 {{- end }}
 {{- end }}
 
