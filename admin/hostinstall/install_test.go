@@ -162,7 +162,7 @@ func TestOnlyAnUneditedConfigurationCountsAsPlanned(t *testing.T) {
 
 func TestWhatIsNotFromThePlanIsKept(t *testing.T) {
 	h := newHost(t)
-	h.install("n-2", "this host is n-1")
+	h.install("n-2", "this host is n-1, but the folder is for n-2. If the plan has an outdated list of hosts")
 	must(t, os.WriteFile(h.root+memberConfig, []byte(`data_dir = "/mnt/data"`), 0o600))
 	h.install("n-1", "ballastd.toml was written on this host")
 	h.plan = t.TempDir()

@@ -87,11 +87,14 @@ func (in *installation) identify(ctx context.Context) error {
 	if err := in.load(folder); err != nil {
 		return fmt.Errorf("%s: %w", stateFile, err)
 	}
-	other := in.state.ClusterID != folder.ClusterID || in.state.Name != folder.Name && in.state.Units[memberUnit] != nil
-	if other && !in.isBlank() {
-		return fmt.Errorf("this host is %s of cluster %s, but the folder is for %s of cluster %s: use the plan that set up this host. "+
-			"To reuse the host, purge the package, and delete what the purge lists",
-			in.state.Name, in.state.ClusterID, folder.Name, folder.ClusterID)
+	const reuse = "To reuse the host, purge the package, and delete what the purge lists"
+	switch {
+	case in.state.ClusterID != folder.ClusterID && !in.isBlank():
+		return fmt.Errorf("this host is %s of cluster %s, but the folder is for %s of cluster %s: use the plan that set up this host. %s",
+			in.state.Name, in.state.ClusterID, folder.Name, folder.ClusterID, reuse)
+	case in.state.Name != folder.Name && in.state.Units[memberUnit] != nil && !in.isBlank():
+		return fmt.Errorf("this host is %s, but the folder is for %s. If the plan has an outdated list of hosts, correct it. %s",
+			in.state.Name, folder.Name, reuse)
 	}
 	in.state.ClusterID, in.state.Name = folder.ClusterID, folder.Name
 	return nil
