@@ -3,6 +3,7 @@ package sdk
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -35,6 +36,27 @@ func connectTo(t *testing.T, endpoints string) *shop {
 	return &shop{operator: operator}
 }
 
+// awaitAcquaintance waits until each member names all members to a library. In its first second, a
+// member does not know the HTTP addresses of the others.
+func (s *shop) awaitAcquaintance(t *testing.T) {
+	for _, m := range s.cluster.Members {
+		must(t, until(t, m.HTTPAddress+" names all members", func(ctx context.Context) error {
+			request, _ := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+m.HTTPAddress+"/v1/ledgers", nil) // it is valid
+			request.Header.Set("Ballast-Given-Urls", "none")
+			request.Close = true
+			response, err := http.DefaultClient.Do(request)
+			if err != nil {
+				return err
+			}
+			defer response.Body.Close()
+			if named := response.Header.Get("Ballast-Voters"); strings.Count(named, "http://") != len(s.cluster.Members) {
+				return fmt.Errorf("it names %q", named)
+			}
+			return nil
+		}))
+	}
+}
+
 // replace makes a dead member's addresses those of a new cluster, in which each payer has 5.00.
 func (s *shop) replace(t *testing.T, m *testcluster.Member, payers []payer) *shop {
 	s.cluster.ID = uuid.New()
@@ -61,6 +83,7 @@ func TestCallersStayInTheirCluster(t *testing.T) {
 	s := openShop(t, testcluster.Options{ByHand: true})
 	first, second := s.cluster.Member(1), s.cluster.Member(2)
 	must(t, s.cluster.MakeLeader(t.Context(), second)) // so Go's library learns the address from a hint too
+	s.awaitAcquaintance(t)
 	payers := s.newPayers(t, all, "payer", 2*time.Second, "http://"+first.HTTPAddress, first.ClientAddress)
 	must(t, first.Kill())
 	for _, p := range payers {
@@ -85,6 +108,7 @@ func TestCallersNeverLeaveAClusterThatServes(t *testing.T) {
 	s := openShop(t, testcluster.Options{ByHand: true})
 	leader, follower := s.cluster.Member(1), s.cluster.Member(2)
 	must(t, s.cluster.MakeLeader(t.Context(), leader))
+	s.awaitAcquaintance(t)
 	direct := s.newPayers(t, all, "direct", patience, "http://"+leader.HTTPAddress, leader.ClientAddress)
 	url, endpoint := tunnel(t, follower)
 	hinted := s.newPayers(t, all, "hinted", patience, url, endpoint)
