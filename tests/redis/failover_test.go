@@ -90,6 +90,26 @@ func TestGuideConnectionsFailOver(t *testing.T) {
 	d.checkBooks(payers)
 }
 
+// go-redis uses up all its resends at a Sentinel that refuses connections, before it asks another.
+func TestGoRedisSoonLeavesAStoppedMember(t *testing.T) {
+	slow.Test(t)
+	d := deploy(t, testcluster.Options{})
+	d.open("ann")
+	payers := []*payer{startPayer(t, "ann", d.connect(t, "go-redis", true), true)}
+	awaitPayments(t, payers)
+	forgetStart(payers)
+	for host := range d.sentinels {
+		d.settle()
+		undo := d.shutDown(host)
+		awaitPayments(t, payers)
+		undo()
+	}
+	d.checkBooks(payers)
+	if longest := payers[0].seen().longest; longest > 4*time.Second {
+		t.Errorf("no payment was acknowledged for %v", longest)
+	}
+}
+
 func TestCutOffMemberSendsItsClientsOn(t *testing.T) {
 	t.Parallel()
 	d := deploy(t, testcluster.Options{})

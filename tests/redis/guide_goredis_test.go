@@ -22,6 +22,8 @@ func failoverOptions(members []string, caPEM []byte, tokenFile string) *redis.Fa
 		MasterName: "mymaster", SentinelAddrs: members,
 		ReadTimeout: time.Second, ConnMaxIdleTime: time.Second, ConnMaxLifetime: time.Minute, DialerRetries: 1,
 		MaxRetries: 10, PoolTimeout: 300 * time.Millisecond, // resends
+		// go-redis makes all its tries at a stopped Sentinel before it asks another.
+		MaxRetryBackoff: 50 * time.Millisecond,
 		// Unlike CredentialsProvider, this also serves the connections to Sentinels.
 		OnConnect: func(ctx context.Context, conn *redis.Conn) error {
 			token, err := os.ReadFile(tokenFile)

@@ -34,7 +34,7 @@ func guideOptions(checkout string, access driver.Access) (*redis.UniversalOption
 	dialer := newDialer(access)
 	return &redis.UniversalOptions{
 		Password: access.Token, SentinelPassword: access.Token, PoolSize: 20,
-		ReadTimeout: time.Second, ConnMaxIdleTime: time.Second, DialerRetries: 1,
+		ReadTimeout: time.Second, ConnMaxIdleTime: time.Second, DialerRetries: 1, MaxRetryBackoff: 50 * time.Millisecond,
 		MaxRetries: numberAfter(code, "MaxRetries"), PoolTimeout: time.Duration(numberAfter(code, "PoolTimeout")) * time.Millisecond,
 		Dialer: func(ctx context.Context, network, address string) (net.Conn, error) {
 			ctx, cancel := context.WithTimeout(ctx, 300*time.Millisecond)
