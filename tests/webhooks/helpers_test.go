@@ -177,14 +177,23 @@ func signedWith(secret string, requests ...request) []request {
 	return requests
 }
 
+// nodeModules returns the folder that has the package standardwebhooks, or skips the test.
+func nodeModules(t *testing.T) string {
+	t.Helper()
+	_, noNode := exec.LookPath("node")
+	if _, err := os.Stat("node_modules/standardwebhooks"); err != nil || noNode != nil {
+		t.Skip("signatures are not checked: install Node, and run npm ci --prefix tests/webhooks")
+	}
+	folder, err := filepath.Abs("node_modules")
+	must(t, err)
+	return folder
+}
+
 // wantSignatures has the package standardwebhooks from npm check requests.
 func wantSignatures(t *testing.T, valid, invalid []request) {
 	t.Helper()
 	t.Run("standardwebhooks", func(t *testing.T) {
-		_, noNode := exec.LookPath("node")
-		if _, err := os.Stat("node_modules/standardwebhooks"); err != nil || noNode != nil {
-			t.Skip("signatures are not checked: install Node, and run npm ci --prefix tests/webhooks")
-		}
+		nodeModules(t)
 		input, err := json.Marshal(slices.Concat(valid, invalid))
 		must(t, err)
 		node := exec.CommandContext(t.Context(), "node", "verify.js")
