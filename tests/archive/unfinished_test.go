@@ -162,7 +162,7 @@ func TestASecondRestoreNamesWhatTheFirstHasLeft(t *testing.T) {
 		t.Errorf("it names what needs no person:\n%s", said)
 	}
 	b.wantWaiting(true)
-	b.run(1, append(line, "--allow-workers"), `id "caps"`)
+	b.run(1, append(line, "--allow-workers"), `id "caps"`, "Once you have seen to them, start")
 	b.wantWaiting(false)
 	b.submit(caps)
 	b.run(0, line)

@@ -40,6 +40,9 @@ func (f *finisher) handOver(ctx context.Context) error {
 	case waits:
 		a.Note("Some work is left for you, as listed above, so top-ups and events still wait. First do what needs no caller, and run the " +
 			"same command again. If you have seen to everything, but rows stay listed, add --allow-workers. Only then start the callers.")
+	case f.allowWorkers: // a row such as a gap stays listed forever
+		a.Note("Some rows are still listed above, so the command exits with 1. Once you have seen to them, start the workers that you " +
+			"have stopped, and then the callers.")
 	default:
 		a.Note("Some work is left for you, as listed above. First do what needs no caller, and run the same command again. " +
 			"Only then start the callers.")
