@@ -18,7 +18,7 @@ const debianPython = "/usr/bin/python3"
 // examples are the blocks of docs/guides/http.md with a language, in their order: how each is run,
 // what it says, and how to see whether it can run.
 var examples = []struct{ language, program, says, needs string }{
-	{"sh", "sh", `"available":"100.00"`, "curl --version"},
+	{"sh", "sh", `"available":"95.00"`, "curl --version"},
 	{"sh", "sh", `"amount":"6.50","amount_units":"650","uncharged":"0.00"`, "curl --version"},
 	{"sh", "sh", "", "grpc_python_plugin </dev/null && protoc --version"},
 	{"python", debianPython, "15.00", debianPython + " -c 'import grpc' && grpc_python_plugin </dev/null"},

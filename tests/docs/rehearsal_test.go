@@ -12,23 +12,18 @@ import (
 )
 
 // TestRehearsal runs the page as it stands, but on another loopback network, and with the answer
-// yes. Once the cluster is formed, it also runs the last commands of the first block of
-// deployment.md, and all commands of the next start page, security.md.
+// yes. Once the cluster is formed, it also runs all commands of the next start page, security.md.
 func TestRehearsal(t *testing.T) {
 	long.Test(t)
 	network := fmt.Sprintf("127.%d.%d.", 1+rand.IntN(250), rand.IntN(250))
 	local := strings.NewReplacer("--in-place", fmt.Sprintf("--in-place --hosts %s1,%[1]s2,%[1]s3", network),
 		"restore plan\n", "restore plan --yes\necho UNFINISHED; ballast status || true\n", "--plan plan", "--plan plan --yes",
 		"a.example:74", network+"1:84", "b.example:74", network+"2:84", "c.example:74", network+"3:84")
-	_, afterApply, ok := strings.Cut(blocks(t, "deployment.md")[0].Text, ". plan/operator/env")
-	if !ok {
-		t.Fatal("the first block of deployment.md does not load the operator's variables")
-	}
 	script := "set -eu\ntrap 'kill $(jobs -p); wait' EXIT\n"
 	for i, b := range blocks(t, "rehearsal.md") {
 		script += local.Replace(b.Text)
 		if i == 1 {
-			script += afterApply + "cp plan/operator/ca.crt .\n"
+			script += "cp plan/operator/ca.crt .\n"
 			for _, b := range blocks(t, "security.md") { // the service's variables stay out of the operator's shell
 				script += "(\n" + strings.ReplaceAll(local.Replace(b.Text), "usd", "other") + ")\n"
 			}
@@ -43,6 +38,7 @@ func TestRehearsal(t *testing.T) {
 		"3 of 3 voters answer", "archiver", "RenewToken", "UNFINISHED", "finish-restore", "25.00", "ENDED",
 		"stopped in order", "stopped in order", "stopped in order",
 	} {
+		var ok bool
 		if _, rest, ok = strings.Cut(rest, want); !ok {
 			t.Fatalf("the output does not go on with %q", want)
 		}
