@@ -200,7 +200,8 @@ func (d dialer) start(s *session, in io.Writer, lines *bufio.Reader) error {
 			s.tasks.Go(func() { _, _ = in.Write(d.pack) })
 		case strings.Contains(line, "ballast agent "):
 			s.Close()
-			return fmt.Errorf("%s: this program does not fit the host's: run the ballast command of the same release", s.host)
+			return fmt.Errorf("%s: this program does not fit the host's: run the ballast command of the same release, "+
+				"or give --package with this program's release", s.host)
 		default:
 			_, _ = s.said.Write([]byte(line))
 			if err != nil {

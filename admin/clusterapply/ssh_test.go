@@ -191,7 +191,7 @@ func TestWhatAHostSaysIsShown(t *testing.T) {
 		`printf 'Please login as "ubuntu".\033\n'; exit 142`: "a.test: ssh ended without an answer\nPlease login as \"ubuntu\".\nCheck that ssh",
 		`echo 'No route to host' >&2; exit 255`:              "No route to host",
 		`rm usr/bin/ballast; ` + plainLogin:                  "name such a package with --package",
-		`echo ballast agent 99; exec cat`:                    "the ballast command of the same release",
+		`echo ballast agent 99; exec cat`:                    "the ballast command of the same release, or give --package",
 	} {
 		wantText(t, withAdvice(newBench(t, login).refusal()), want)
 	}

@@ -28,8 +28,7 @@ func TestBalancerAndUpgrade(t *testing.T) {
 	}
 	l := openWithSSH(t)
 	previous := filepath.Join(l.packages, packageName(releasedVersion))
-	l.succeeds("dpkg-deb -x "+previous+" old; PATH=$PWD/old/usr/bin:$PATH; "+planByName+"; "+
-		apply+" --package "+previous+asNew, examined)
+	l.succeeds("dpkg-deb -x "+previous+" old; "+asReleased+planByName+"; "+apply+" --package "+previous+asNew, examined)
 	direct := l.planned()
 	l.prepareAccounts(direct)
 	l.work(operator + "ballast token create shop --role writer --ledger usd > token")
@@ -37,7 +36,7 @@ func TestBalancerAndUpgrade(t *testing.T) {
 	defer l.keepCrediting("Python, direct", direct, account(1),
 		l.creditInPython("https://a.example:7431,https://b.example:7431,https://c.example:7431"))()
 
-	l.succeeds("ballast cluster plan --shared-host ballast.example; "+apply, examined)
+	l.succeeds(asReleased+"ballast cluster plan --shared-host ballast.example; "+apply, examined)
 	l.startHAProxy()
 	l.awaitHTTPS("ballast.example", "plan/operator/ca.crt")
 	balanced, err := client.New([]string{"ballast.example:7401"}, client.WithTLS(l.credentials()))
@@ -46,7 +45,7 @@ func TestBalancerAndUpgrade(t *testing.T) {
 	defer l.keepCrediting("Go, through HAProxy", direct, account(2), creditInGo(balanced))()
 	defer l.keepCrediting("Python, through HAProxy", direct, account(3), l.creditInPython("https://ballast.example:7431"))()
 
-	l.succeeds(`mkdir -p plan/files
+	l.succeeds(asReleased+`mkdir -p plan/files
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 365 -subj /CN=console.example \
   -addext subjectAltName=DNS:console.example -keyout plan/files/console.key -out plan/files/console.crt
 echo 'http_tls_certificate = "/etc/ballast/files/console.crt"
