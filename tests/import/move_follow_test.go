@@ -201,8 +201,8 @@ func moveWithFailingRedis(t *testing.T) {
 			old := m.primary
 			m.primary = m.replicas[0]
 			m.primary.Do(t, "CONFIG SET min-replicas-to-write 0", "CONFIG SET repl-diskless-sync-delay 0", "REPLICAOF NO ONE")
+			m.primary.Do(t, "SAVE") // Redis refuses it while a replica synchronises
 			m.replicate(old)
-			m.primary.Do(t, "SAVE")
 			return func() {}
 		},
 		"frozen": func() func() { return m.freeze(m.primary) },
