@@ -16,7 +16,7 @@ import (
 var libraryFiles = []string{
 	"sdk/python/src",
 	"sdk/typescript/src", "sdk/typescript/scripts", "sdk/typescript/package.json", "sdk/typescript/tsconfig.build.json", "docs/openapi.json",
-	"sdk/java/src/main", "sdk/java/pom.xml", ".ci/mvn",
+	"sdk/java/src", "sdk/java/pom.xml", ".ci/mvn", // with its own tests, because Maven compiles them too
 }
 
 // exampleTests are the tests in the previous release's tests/sdk that run its examples and recipes,
