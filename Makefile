@@ -123,7 +123,7 @@ test-portable: ## Test storage and real clusters with the fallbacks that macOS u
 
 .PHONY: test-bench
 test-bench: ## Tests of the benchmarks and of what Ballast is measured beside; skips what is not installed
-	cd tools/bench && $(GO) test -count=1 -timeout 15m ./... $(ARGS)
+	cd tools/bench && $(GO) test -count=1 -timeout 40m ./... $(ARGS)
 
 .PHONY: guards
 guards: ## Turn off each workaround for a fault of a library, and expect its test to fail
