@@ -70,7 +70,7 @@ func TestEachTestRunsInTheTierThatItStates(t *testing.T) {
 	} {
 		t.Setenv("BALLAST_SLOW", c.slow)
 		var out bytes.Buffer
-		code := run(t.Context(), []string{c.flag, "./testdata/tiers"}, &out, &out)
+		code := run(t.Context(), []string{c.flag, "./testdata/tiers"}, &out, t.Output())
 		if code != 0 || !strings.HasSuffix(out.String(), c.want) || strings.Contains(out.String(), "test-all") == (c.flag == "-all") {
 			t.Errorf("with %s and BALLAST_SLOW=%s, the status is %d, and the report is:\n%s", c.flag, c.slow, code, &out)
 		}
