@@ -12,6 +12,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/ledger"
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/testing/slow"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/servertest"
@@ -85,6 +86,7 @@ func businesses() []business {
 // TestSizing measures the manual's figures, as ballast_memory_state_bytes without the ids.
 func TestSizing(t *testing.T) {
 	slow.Test(t)
+	long.Sweep(t)
 	page, err := os.ReadFile("../../docs/operating/sizing.md")
 	if err != nil {
 		t.Fatal(err)
