@@ -13,10 +13,11 @@ import (
 )
 
 // libraryFiles make up the libraries for Python, TypeScript and Java, with what builds them.
+// Java's tests are among them, because Maven compiles the tests with the library.
 var libraryFiles = []string{
 	"sdk/python/src",
 	"sdk/typescript/src", "sdk/typescript/scripts", "sdk/typescript/package.json", "sdk/typescript/tsconfig.build.json", "docs/openapi.json",
-	"sdk/java/src", "sdk/java/pom.xml", ".ci/mvn", // with its own tests, because Maven compiles them too
+	"sdk/java/src", "sdk/java/pom.xml", ".ci/mvn",
 }
 
 // exampleTests are the tests in the previous release's tests/sdk that run its examples and recipes,
