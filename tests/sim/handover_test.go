@@ -164,8 +164,8 @@ func TestADistantPreferredLeaderOnALossyLinkStaysAway(t *testing.T) {
 		began := time.Now()
 		defer preferred.losePackets()()
 		time.Sleep(170 * time.Second)
-		// The preferred leader loses the lead, gets it back, and loses it for good. On the way, it may
-		// win an election as its own successor. A further handover would make five elections.
+		// The preferred leader loses the lead, gets it back, and loses it for good. On the way, it
+		// may win an election as its own successor. A further handover would make five elections.
 		elections := len(w.electionsSince(began))
 		w.want(elections <= mostMoves+1, "there were %d elections", elections)
 	})
